@@ -255,7 +255,17 @@ public final class LeaderUnderTest {
     }
 
     /** Returns the topic resolver of a single broker group without access control. */
-    public static TopicDoor topicDoor(Proposals proposals, TopicTable topics, Topics.AutoCreate autoCreate, WriteGate gate, InstantSource clock) {
-        return new TopicDoor(proposals, topics, new TopicUse(topics, Access.OPEN), autoCreate, CreateTopic.RETENTION_DEFAULT, OtherPlaces.NONE, () -> false, gate, clock);
+    public static TopicDoor topicDoor(
+            Proposals proposals, TopicTable topics, Topics.AutoCreate autoCreate, WriteGate gate, InstantSource clock) {
+        return new TopicDoor(
+                proposals,
+                topics,
+                new TopicUse(topics, Access.OPEN),
+                autoCreate,
+                CreateTopic.RETENTION_DEFAULT,
+                OtherPlaces.NONE,
+                () -> false,
+                gate,
+                clock);
     }
 }

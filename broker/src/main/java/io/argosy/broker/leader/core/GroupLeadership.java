@@ -31,8 +31,6 @@ public final class GroupLeadership implements Leadership {
         return view;
     }
 
-
-
     @Override
     public void onChange(Runnable listener) {
         listeners.add(listener);

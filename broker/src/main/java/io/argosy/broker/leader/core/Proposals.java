@@ -105,9 +105,6 @@ public record Proposals(RaftNode raft, Proposals.Results results) {
         }
     }
 
-
-
-
     /** Proposes a command whose result the caller does not need. */
     public void propose(Command command, Consumer<Outcome<Object>> listener) {
         propose(command.encode(), Object.class, listener);

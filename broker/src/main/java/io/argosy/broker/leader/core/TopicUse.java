@@ -40,9 +40,6 @@ public record TopicUse(Topics topics, Access access) {
         }
     }
 
-
-
-
     /** Returns the topic, or throws if it does not exist. */
     public TopicView get(Caller caller, Use use, String name) {
         return find(caller, use, name).orElseThrow(() -> missing(name));

@@ -39,7 +39,8 @@ import java.util.stream.IntStream;
  * its bytes without re-encoding them. Thread-safe.
  */
 public record PublishCompact(
-            Proposals proposals, TopicDoor topics, FeatureLevel features, Delays delays, InstantSource clock) implements BatchPublisher {
+        Proposals proposals, TopicDoor topics, FeatureLevel features, Delays delays, InstantSource clock)
+        implements BatchPublisher {
 
     /**
      * The size limit of a batch with message groups, after expansion: pull consumers receive the whole batch at once,
@@ -65,9 +66,6 @@ public record PublishCompact(
      * below 65,536.
      */
     private static final int MULTI_BYTES_MAX = 32 << 10;
-
-
-
 
     /** Publishes a batch in a log entry of its own. */
     private void publish(
@@ -198,14 +196,13 @@ public record PublishCompact(
                             + " are allowed");
         }
         CompactBatch batch = sound.batch();
-if (batch.hasGroups() && Expansion.bytesMax(batch) > EXPANDED_BYTES_MAX) {
+        if (batch.hasGroups() && Expansion.bytesMax(batch) > EXPANDED_BYTES_MAX) {
             return refusal(
                     ErrorCode.PAYLOAD_TOO_LARGE,
                     "as single messages the batch may take " + Expansion.bytesMax(batch) + " bytes, at most "
                             + EXPANDED_BYTES_MAX + " are allowed with message groups");
         }
-        if (batch.waits()
-                && batch.bornHost().getBytes(StandardCharsets.UTF_8).length > HOST_BYTES_MAX) {
+        if (batch.waits() && batch.bornHost().getBytes(StandardCharsets.UTF_8).length > HOST_BYTES_MAX) {
             return refusal(
                     ErrorCode.MESSAGE_PROPERTIES_TOO_LARGE,
                     "the host name must be at most " + HOST_BYTES_MAX
@@ -222,9 +219,7 @@ if (batch.hasGroups() && Expansion.bytesMax(batch) > EXPANDED_BYTES_MAX) {
                 return refusal(ErrorCode.MESSAGE_CORRUPTED, "the message bodies cannot be decompressed");
             }
         }
-        return batch.hasAttributes() || batch.hasGroups()
-                ? brokenAttributes(batch)
-                : Optional.empty();
+        return batch.hasAttributes() || batch.hasGroups() ? brokenAttributes(batch) : Optional.empty();
     }
 
     /**

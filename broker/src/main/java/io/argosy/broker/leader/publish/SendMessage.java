@@ -264,8 +264,8 @@ public final class SendMessage implements Publisher {
                 }
             }
             Part part = new Part(message);
-parts.add(part);
-return part;
+            parts.add(part);
+            return part;
         }
 
         private void propose(TopicView topic, Part part, Producer producer, long nowMillis) {

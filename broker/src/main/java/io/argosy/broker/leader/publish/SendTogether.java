@@ -103,7 +103,8 @@ public final class SendTogether implements AtomicPublisher {
                 }
                 SentMessage message =
                         new SentMessage(scan, i, Namespaces.join(context.namespace(), scan.topic()), false);
-                Optional<BrokerError> broken = message.refusal.or(() -> message.until.flatMap(until -> refusal(ErrorCode.UNSUPPORTED, "an atomic send cannot contain a delayed or transactional message")));
+                Optional<BrokerError> broken = message.refusal.or(() -> message.until.flatMap(until -> refusal(
+                        ErrorCode.UNSUPPORTED, "an atomic send cannot contain a delayed or transactional message")));
                 if (broken.isPresent()) {
                     return refusal(
                             broken.get().code(),
@@ -125,10 +126,6 @@ public final class SendTogether implements AtomicPublisher {
                             "the messages have " + bytes + " bytes, at most " + BYTES_MAX
                                     + " are allowed in an atomic send");
         }
-
-
-
-
 
         void findTopics() {
             Set<String> names = new HashSet<>();
@@ -161,8 +158,7 @@ public final class SendTogether implements AtomicPublisher {
         private void chooseQueues() {
             int any = roundRobin.getAndIncrement();
             for (SentMessage message : messages) {
-                TopicView topic =
-                        Objects.requireNonNull(topics.get(message.topicName));
+                TopicView topic = Objects.requireNonNull(topics.get(message.topicName));
                 Optional<BrokerError> misplaced = MessageRules.misplaced(message.isOrdered(), topic);
                 if (misplaced.isPresent()) {
                     completion.reject(misplaced.get());
@@ -203,8 +199,8 @@ public final class SendTogether implements AtomicPublisher {
             List<Release.Place> places = new ArrayList<>();
             int count = 0;
             for (int i = 0; i < messages.size(); i++) {
-SentMessage message = messages.get(i);
-batch.add(message.bytes, message.position, message.length, message.tagHash);
+                SentMessage message = messages.get(i);
+                batch.add(message.bytes, message.position, message.length, message.tagHash);
                 count++;
                 boolean last = i + 1 == messages.size()
                         || messages.get(i + 1).topicId != message.topicId

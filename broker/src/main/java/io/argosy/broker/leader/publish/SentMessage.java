@@ -89,6 +89,6 @@ final class SentMessage {
     }
 
     String id() {
- return MessageRules.text(bytes, idPosition, idLength);
-}
+        return MessageRules.text(bytes, idPosition, idLength);
+    }
 }

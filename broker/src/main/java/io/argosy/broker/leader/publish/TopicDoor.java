@@ -52,8 +52,6 @@ public final class TopicDoor {
     private final InstantSource clock;
     private final LongAdder lookups = new LongAdder();
 
-
-
     /**
      * @param retention the retention period of auto-created topics
      * @param elsewhere checks that no other broker group already hosts the topic
@@ -107,8 +105,6 @@ public final class TopicDoor {
             return Optional.empty();
         }
     }
-
-
 
     /**
      * Finds or auto-creates the topic. Calls the listener once: immediately, on the applier thread, or on a thread of

@@ -27,10 +27,8 @@ import java.util.stream.Stream;
  * count as their consumer group. Any thread.
  */
 public record CreationQuotas(
-            ClientRights rights, UserQuotas quotas, Topics topics, AppliedProgress groups, LongSupplier nanoClock) implements Access {
-
-
-
+        ClientRights rights, UserQuotas quotas, Topics topics, AppliedProgress groups, LongSupplier nanoClock)
+        implements Access {
 
     @Override
     public boolean may(Caller caller, Action action, Resource resource, String name) {

@@ -32,10 +32,6 @@ public final class UserQuotas {
      */
     public static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** An instance in which no user has a quota. */
-    public static final UserQuotas NONE =
-            new UserQuotas((user, quota) -> new QuotaMeter.Counts(() -> {}, () -> {}), () -> 0);
-
     private final QuotaMeter meter;
     private final LongSupplier nanoClock;
     /** All users that have a quota. */

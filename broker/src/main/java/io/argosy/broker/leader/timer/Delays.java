@@ -15,12 +15,12 @@ import java.util.function.BooleanSupplier;
  * of pending messages.
  */
 public record Delays(
-            String brokerGroup,
-            FeatureLevel features,
-            WaitingMessages waiting,
-            BooleanSupplier clockIsCompared,
-            long messagesMax,
-            long bytesMax) {
+        String brokerGroup,
+        FeatureLevel features,
+        WaitingMessages waiting,
+        BooleanSupplier clockIsCompared,
+        long messagesMax,
+        long bytesMax) {
 
     static final Duration MAX = Duration.ofDays(366);
 
@@ -29,15 +29,10 @@ public record Delays(
 
     private static final long BYTES_MAX = 32L << 30;
 
-
     /** @param clockIsCompared whether the clock skew check has run, so that a wrong clock would have been detected */
     public Delays(String brokerGroup, FeatureLevel features, WaitingMessages waiting, BooleanSupplier clockIsCompared) {
         this(brokerGroup, features, waiting, clockIsCompared, MESSAGES_MAX, BYTES_MAX);
     }
-
-
-
-
 
     /** Returns whether all replicas support FIFO topics. */
     public boolean mayOrder() {

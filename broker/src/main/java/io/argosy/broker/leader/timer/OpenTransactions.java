@@ -169,7 +169,7 @@ final class OpenTransactions {
             return more[0] && !topicIsFull && clock.millis() - nowMillis < LOOK_MILLIS_MAX;
         });
         for (Topic topic : wanted.values()) {
-topic.lookedTo = topic.lookedTo.compareTo(end[0]) < 0 ? end[0] : topic.lookedTo;
+            topic.lookedTo = topic.lookedTo.compareTo(end[0]) < 0 ? end[0] : topic.lookedTo;
         }
         wanted.keySet().removeAll(overShare);
         return more[0];

@@ -176,9 +176,9 @@ public final class OrphanChecks implements QuestionSource, AskedTransactions, Au
     private void give(ClientReport report, List<ProducerQuestion> questions) {
         // An older replica reports neither its producers nor its deliveries, so it gets every check every 30 s.
         Stream<TopicView> asked = report.getTellsAsked()
-? report.getProducerTopicsList().stream().flatMap(name -> topics.topic(name).stream())
-: topics.all().stream();
-Set<Integer> wanted = asked.map(TopicView::topicId).collect(Collectors.toSet());
+                ? report.getProducerTopicsList().stream().flatMap(name -> topics.topic(name).stream())
+                : topics.all().stream();
+        Set<Integer> wanted = asked.map(TopicView::topicId).collect(Collectors.toSet());
         Map<Integer, Set<String>> users = new HashMap<>();
         report.getProducersList()
                 .forEach(producers -> topics.topic(producers.getTopic())

@@ -298,15 +298,17 @@ public final class TransactionEnds {
         private void decided(List<Decision> decisions, Proposals.Outcome<?> outcome) {
             try {
                 for (Decision decision : decisions) {
-// Another entry may have ended the transaction first, so read the resolution from the state.
-carefully(decision, () -> answer(decision, outcome.isDone() ? judge(find(decision), decision.commit) : undone(outcome)));
-}
+                    // Another entry may have ended the transaction first, so read the resolution from the state.
+                    carefully(
+                            decision,
+                            () -> answer(
+                                    decision,
+                                    outcome.isDone() ? judge(find(decision), decision.commit) : undone(outcome)));
+                }
             } finally {
                 partIsOver();
             }
         }
-
-
 
         private void answer(Decision decision, Ended ended) {
             List<Consumer<Ended>> answers = unanswered.remove(decision);

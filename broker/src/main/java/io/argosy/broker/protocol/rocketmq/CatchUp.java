@@ -3,19 +3,6 @@ package io.argosy.broker.protocol.rocketmq;
 /** Reports whether a restarted replica has caught up with its broker group. Thread-safe. */
 public interface CatchUp {
 
-    /** The status of a replica that has caught up. */
-    CatchUp OVER = new CatchUp() {
-        @Override
-        public boolean isOver() {
-            return true;
-        }
-
-        @Override
-        public boolean lacksMuch() {
-            return false;
-        }
-    };
-
     /** Returns whether the replica has caught up. Once true, the result never changes. */
     boolean isOver();
 

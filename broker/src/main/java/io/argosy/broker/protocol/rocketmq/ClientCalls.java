@@ -35,8 +35,6 @@ public final class ClientCalls {
         row(method, answers, Messages.NONE, WithoutLeader.REPEAT);
     }
 
-
-
     void rowOfBytes(MethodDescriptor<?, ?> method, LeaderCall answers, Messages messages, WithoutLeader withoutLeader) {
         rows.put(String.valueOf(method.getBareMethodName()), new ClientCall(answers, messages, withoutLeader));
     }

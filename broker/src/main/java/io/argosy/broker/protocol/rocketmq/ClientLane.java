@@ -118,9 +118,9 @@ final class ClientLane {
     private Optional<Runnable> nextStep() {
         View view = router.leadership().view();
         Optional<Runnable> recall = leaveOldLeader(view).or(this::askAgain);
-if (recall.isPresent()) {
-return recall;
-}
+        if (recall.isPresent()) {
+            return recall;
+        }
         if (waiting.isEmpty() || closed) {
             notHeldYet.clear();
             return Optional.empty();

@@ -113,10 +113,9 @@ public final class ClientPlaneServer implements AutoCloseable {
 
     public ClientPlaneServer(Parts parts) {
         this.parts = parts;
-Timers timers = parts.timers();
+        Timers timers = parts.timers();
         Later later = (delay, action) -> timers.schedule(delay.toNanos(), action);
-        RefusedClients refused = new RefusedClients(
-                new RefusalReports(this::connected, this::link, timers), later);
+        RefusedClients refused = new RefusedClients(new RefusalReports(this::connected, this::link, timers), later);
         NewClients newClients = new NewClients(parts.clients());
         telemetry = new TelemetryStreams(
                 parts.settings(),
@@ -130,15 +129,11 @@ Timers timers = parts.timers();
         reports = new SightingReports(parts, this::link, this::connected);
         onward = new OnwardCalls(parts.tls(), timers::nanoTime);
         passed = new PassedProducers(parts.clock());
-        ClientPlane calls = new ClientPlane(
-                this::admit,
-                parts.namespaces(),
-                parts.clock(),
-                timers::nanoTime);
+        ClientPlane calls = new ClientPlane(this::admit, parts.namespaces(), parts.clock(), timers::nanoTime);
         ServerServiceDefinition messaging = calls.official(
                 new RelayedTransactionEnds(new OtherGroupsCalls(parts.routes(), onward, passed, router)), telemetry);
         ServerServiceDefinition own = calls.service(new CallsGrpc.CallsImplBase() {}, router);
-        
+
         ClassicClients.Parts server = new ClassicClients.Parts(
                 List.of(messaging, own, calls.service(new ClassicGrpc.ClassicImplBase() {}, router)),
                 parts.routes(),
@@ -153,8 +148,7 @@ Timers timers = parts.timers();
         askedProducers = new AskedProducers(parts.leadership(), questions, this::link, timers);
         listener = new ClientListener(
                 parts.listen(),
-                address -> server(
-                        address, classic.map(RemotingHandlers::protocol), List.of(messaging, own)),
+                address -> server(address, classic.map(RemotingHandlers::protocol), List.of(messaging, own)),
                 parts.leadership(),
                 parts.catchUp(),
                 parts.othersMayLead(),
@@ -166,7 +160,7 @@ Timers timers = parts.timers();
                 timers);
     }
 
-    private Admission admit( ClientMethod method, ClientHeaders headers) {
+    private Admission admit(ClientMethod method, ClientHeaders headers) {
         ClientRights rights = parts.rights();
         Identity identity = parts.classic().isPresent() && RelayedTransactionEnds.isRelayed(method, headers)
                 ? rights.identifyRelayed(headers)
@@ -175,9 +169,8 @@ Timers timers = parts.timers();
         return new Admission(identity, rejection.isPresent(), rejection);
     }
 
-    private Server server(InetSocketAddress address,
-            Optional<SecondProtocol> classic,
-            List<ServerServiceDefinition> calls) {
+    private Server server(
+            InetSocketAddress address, Optional<SecondProtocol> classic, List<ServerServiceDefinition> calls) {
         StreamGuard guard = new StreamGuard(parts.rights());
         NettyServerBuilder builder = ClientPort.builder(address, parts.tls(), parts.clientLimits(), classic)
                 .intercept(new Arrivals(parts.clock()))
@@ -191,7 +184,7 @@ Timers timers = parts.timers();
 
     /** Returns the replicas that the route table reports as connected and whose peer address is known. */
     private List<ReplicaId> connected() {
-return parts.routes.ownGroups().stream()
+        return parts.routes.ownGroups().stream()
                 .flatMap(group -> group.replicas().stream())
                 .filter(RouteSource.Replica::connected)
                 .map(replica -> new ReplicaId(replica.id()))
@@ -209,7 +202,8 @@ return parts.routes.ownGroups().stream()
 
     /** Creates the link to a replica. The channel connects lazily, on its first call. */
     private RelayLink connect(ReplicaId id) {
-        InetSocketAddress address = parts.peers.apply(id).orElseThrow(() -> new IllegalStateException("no peer address for replica " + id));
+        InetSocketAddress address =
+                parts.peers.apply(id).orElseThrow(() -> new IllegalStateException("no peer address for replica " + id));
         return new RelayLink(parts.prover.connect(address, RELAY_FRAME_BYTES_MAX), parts.prover);
     }
 

@@ -59,11 +59,12 @@ public record LeaseHandlers(MessageLeases leases, DeliveryEncoder encoder, Insta
         leases.receive(context, decoded, sink.streaming(messages -> {
             ConsumerFields.send(sink, RECEIVE_OK, messages, encoder);
             Timestamp now = ProtoTimes.toProto(Instant.ofEpochMilli(clock.millis()));
-sink.next(ReceiveMessageResponse.newBuilder().setDeliveryTimestamp(now).build().toByteString());
+            sink.next(ReceiveMessageResponse.newBuilder()
+                    .setDeliveryTimestamp(now)
+                    .build()
+                    .toByteString());
         }));
     }
-
-
 
     public void ack(CallContext context, AckMessageRequest request, ResponseSink sink) {
         List<AckMessageEntry> entries = request.getEntriesList();

@@ -57,23 +57,21 @@ public final class LimitedCalls {
         Map<String, ClientCall> all = new HashMap<>(calls);
         all.replaceAll((method, call) -> switch (call.messages()) {
             case NONE -> call;
-case IN, OUT -> call.with((context, request, sink) -> limited.throttle(call, context, request, sink));
+            case IN, OUT -> call.with((context, request, sink) -> limited.throttle(call, context, request, sink));
         });
         return all;
     }
 
-
-
     private void throttle(ClientCall call, CallContext context, ByteString request, ResponseSink sink) {
-Optional<UserQuota> quota = quotas.of(context);
-if (quota.isEmpty()) {
-call.answers().handle(context, request, sink);
-} else if (call.messages() == ClientCall.Messages.IN) {
-bring(quota.get(), call.answers(), context, request, sink);
-} else {
-fetch(quota.get(), call.answers(), context, request, sink);
-}
-}
+        Optional<UserQuota> quota = quotas.of(context);
+        if (quota.isEmpty()) {
+            call.answers().handle(context, request, sink);
+        } else if (call.messages() == ClientCall.Messages.IN) {
+            bring(quota.get(), call.answers(), context, request, sink);
+        } else {
+            fetch(quota.get(), call.answers(), context, request, sink);
+        }
+    }
 
     private void bring(UserQuota quota, LeaderCall call, CallContext context, ByteString request, ResponseSink sink) {
         long nowNanos = timers.nanoTime();
@@ -106,8 +104,9 @@ fetch(quota.get(), call.answers(), context, request, sink);
             return;
         }
         quota.slowed(usedUp.get().quota());
-        Runnable serve = () -> handle(call, context.waited(context.waitedNanos() + timers.nanoTime() - nowNanos), request, counting);
-fetchLater(quota, usedUp.get(), nowNanos + patienceNanos(context, nowNanos), serve, sink);
+        Runnable serve = () ->
+                handle(call, context.waited(context.waitedNanos() + timers.nanoTime() - nowNanos), request, counting);
+        fetchLater(quota, usedUp.get(), nowNanos + patienceNanos(context, nowNanos), serve, sink);
     }
 
     /**

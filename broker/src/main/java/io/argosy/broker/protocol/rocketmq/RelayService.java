@@ -84,8 +84,6 @@ final class RelayService extends RelayGrpc.RelayImplBase {
         leadership.onChange(() -> timers.schedule(0, () -> streams.forEach(Incoming::drain)));
     }
 
-
-
     ServerServiceDefinition definition() {
         return Rebinding.aliasing(bindService());
     }

@@ -276,19 +276,17 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
     }
 
     private synchronized void payOwed() {
-int owed = answersOwed;
-answersOwed = 0;
-request(owed);
-}
+        int owed = answersOwed;
+        answersOwed = 0;
+        request(owed);
+    }
 
-private synchronized void request(int messages) {
-ClientCall<RelayRequest, RelayResponse> started = call;
-if (messages > 0 && started != null && !ended) {
-started.request(messages);
-}
-}
-
-
+    private synchronized void request(int messages) {
+        ClientCall<RelayRequest, RelayResponse> started = call;
+        if (messages > 0 && started != null && !ended) {
+            started.request(messages);
+        }
+    }
 
     private void end(Status status, boolean reachedLeader) {
         List<Attempt> left;

@@ -221,30 +221,30 @@ final class RoutedCall {
      * messages.
      */
     boolean mayBeAskedAgain() {
-ReceiveMessageRequest receive = asReceive();
-return receive.getAutoRenew() && !receive.getAttemptId().isEmpty();
-}
+        ReceiveMessageRequest receive = asReceive();
+        return receive.getAutoRenew() && !receive.getAttemptId().isEmpty();
+    }
 
     /**
      * Returns the long-polling timeout, or the default if the request has none, as with the Go client. A malformed
      * request also gets the default; the leader reports its error.
      */
     private long pollingNanos() {
-ReceiveMessageRequest receive = asReceive();
-if (!receive.hasLongPollingTimeout()) {
-return POLLING_DEFAULT_NANOS;
-}
-com.google.protobuf.Duration polling = receive.getLongPollingTimeout();
-// Clamped: the client may send any number.
-long seconds = Math.max(0, Math.min(POLLING_SECONDS_MAX, polling.getSeconds()));
-return Duration.ofSeconds(seconds, polling.getNanos()).toNanos();
-}
+        ReceiveMessageRequest receive = asReceive();
+        if (!receive.hasLongPollingTimeout()) {
+            return POLLING_DEFAULT_NANOS;
+        }
+        com.google.protobuf.Duration polling = receive.getLongPollingTimeout();
+        // Clamped: the client may send any number.
+        long seconds = Math.max(0, Math.min(POLLING_SECONDS_MAX, polling.getSeconds()));
+        return Duration.ofSeconds(seconds, polling.getNanos()).toNanos();
+    }
 
-private ReceiveMessageRequest asReceive() {
-try {
-return ReceiveMessageRequest.parseFrom(request());
-} catch (InvalidProtocolBufferException e) {
-return ReceiveMessageRequest.getDefaultInstance(); // The leader will reject the request.
-}
-}
+    private ReceiveMessageRequest asReceive() {
+        try {
+            return ReceiveMessageRequest.parseFrom(request());
+        } catch (InvalidProtocolBufferException e) {
+            return ReceiveMessageRequest.getDefaultInstance(); // The leader will reject the request.
+        }
+    }
 }

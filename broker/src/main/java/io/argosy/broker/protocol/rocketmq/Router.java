@@ -67,7 +67,8 @@ final class Router implements Consumer<IncomingCall> {
                     .or(() -> newClients.problem(
                             client, connection, call.headers().passedOn()));
             if (problem.isPresent()) {
-                call.refuse(ErrorStatuses.code(problem.get().code()), problem.get().text());
+                call.refuse(
+                        ErrorStatuses.code(problem.get().code()), problem.get().text());
                 return;
             }
             newClients.arrived(client, connection);
@@ -120,8 +121,6 @@ final class Router implements Consumer<IncomingCall> {
     void portClosed() {
         lanes.values().forEach(ClientLane::leave);
     }
-
-
 
     RelayStream relayTo(ReplicaId leader, ClientLane lane) {
         return new RelayStream(leader, lane, links.apply(leader), timers());

@@ -19,9 +19,7 @@ public final class ScheduledTimers implements Timers, AutoCloseable {
 
     public ScheduledTimers(String threadName) {
         executor = new ScheduledThreadPoolExecutor(
-                1,
-                DaemonThreads.named(threadName),
-                new ThreadPoolExecutor.DiscardPolicy());
+                1, DaemonThreads.named(threadName), new ThreadPoolExecutor.DiscardPolicy());
         executor.setRemoveOnCancelPolicy(true);
         executor.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     }

@@ -40,13 +40,14 @@ final class SightingReports {
     private volatile boolean stopped;
     private boolean led;
 
-    SightingReports(ClientPlaneServer.Parts parts, Function<ReplicaId, RelayLink> links, Supplier<List<ReplicaId>> replicas) {
-this.leadership = parts.leadership();
-this.clients = parts.clients();
-this.timers = parts.timers();
-this.links = links;
-this.replicas = replicas;
-}
+    SightingReports(
+            ClientPlaneServer.Parts parts, Function<ReplicaId, RelayLink> links, Supplier<List<ReplicaId>> replicas) {
+        this.leadership = parts.leadership();
+        this.clients = parts.clients();
+        this.timers = parts.timers();
+        this.links = links;
+        this.replicas = replicas;
+    }
 
     void start() {
         timers.schedule(PERIOD_NANOS, this::tick);
@@ -70,9 +71,9 @@ this.replicas = replicas;
             for (ReplicaId peer : replicas.get()) {
                 if (!view.leader().equals(Optional.of(peer))) {
                     links.apply(peer).keepReady();
-}
-}
-} else if (view.leader().isPresent() && !underWay) {
+                }
+            }
+        } else if (view.leader().isPresent() && !underWay) {
             report(view, view.leader().get());
         }
         timers.schedule(PERIOD_NANOS, this::tick);

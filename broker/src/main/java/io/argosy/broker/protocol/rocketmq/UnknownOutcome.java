@@ -19,11 +19,11 @@ public final class UnknownOutcome {
 
     /** Returns the response with each error replaced by a status that means "outcome unknown". */
     public static ByteString of(ByteString response) {
-SendMessageResponse.Builder told = parse(SendMessageResponse.parser(), response).toBuilder();
-told.setStatus(told(told.getStatus()));
-told.getEntriesBuilderList().forEach(entry -> entry.setStatus(told(entry.getStatus())));
-return told.build().toByteString();
-}
+        SendMessageResponse.Builder told = parse(SendMessageResponse.parser(), response).toBuilder();
+        told.setStatus(told(told.getStatus()));
+        told.getEntriesBuilderList().forEach(entry -> entry.setStatus(told(entry.getStatus())));
+        return told.build().toByteString();
+    }
 
     /**
      * Rewrites the response to an atomic send like {@link #of}. An invalid receipt handle error is kept, because the
@@ -37,14 +37,14 @@ return told.build().toByteString();
     }
 
     private static <A> A parse(Parser<A> parser, ByteString response) {
-try {
-return parser.parseFrom(response);
-} catch (InvalidProtocolBufferException e) {
-throw new IllegalArgumentException("no response to a send", e);
-}
-}
+        try {
+            return parser.parseFrom(response);
+        } catch (InvalidProtocolBufferException e) {
+            throw new IllegalArgumentException("no response to a send", e);
+        }
+    }
 
-private static Status told(Status status) {
+    private static Status told(Status status) {
         return switch (status.getCode()) {
             case OK, MULTIPLE_RESULTS, PROXY_TIMEOUT -> status;
             default ->

@@ -31,14 +31,12 @@ public final class BulkService implements StreamService {
     private static final int SLOWED_PARTS = 8;
 
     private final Fetching fetching;
-private final Leading leading;
-    
-    
+    private final Leading leading;
+
     private final Supplier<List<RouteSource.Replica>> replicas;
-    
-    
+
     private final ProduceMeter meter;
-    
+
     private final ByteBudget requests;
     private final AtomicLong bytesUnderWay = new AtomicLong();
     private final ProducerOwners owners;
@@ -50,17 +48,18 @@ private final Leading leading;
      * @param replicas supplies the client addresses of all replicas, for redirects to the leader
      * @param requests the memory budget for requests, shared with all other calls
      */
-    public BulkService(Fetching fetching, Supplier<List<RouteSource.Replica>> replicas, ByteBudget requests, ProduceMeter meter) {
-this.fetching = fetching;
-this.leading = fetching.leading();
-this.replicas = replicas;
-this.meter = meter;
-this.requests = requests;
-Timers timers = leading.timers();
-this.owners = new ProducerOwners(timers::nanoTime);
-this.expansions = new ExpansionLimit(timers::nanoTime);
-leading.leadership().onChange(() -> timers.schedule(0, () -> streams.forEach(ProduceStream::drain)));
-}
+    public BulkService(
+            Fetching fetching, Supplier<List<RouteSource.Replica>> replicas, ByteBudget requests, ProduceMeter meter) {
+        this.fetching = fetching;
+        this.leading = fetching.leading();
+        this.replicas = replicas;
+        this.meter = meter;
+        this.requests = requests;
+        Timers timers = leading.timers();
+        this.owners = new ProducerOwners(timers::nanoTime);
+        this.expansions = new ExpansionLimit(timers::nanoTime);
+        leading.leadership().onChange(() -> timers.schedule(0, () -> streams.forEach(ProduceStream::drain)));
+    }
 
     @Override
     public ServerServiceDefinition definition() {
@@ -72,7 +71,8 @@ leading.leadership().onChange(() -> timers.schedule(0, () -> streams.forEach(Pro
         return ServerServiceDefinition.builder(descriptor)
                 .addMethod(BulkMethods.PRODUCE_SERVER, (call, headers) -> {
                     ClientConnection.of(call).widen(ProduceLimits.DEFAULT.windowBytes());
-                    ProduceStream stream = new ProduceStream(call, fetching.caller(call, headers), this, leading, fetching.quotas());
+                    ProduceStream stream =
+                            new ProduceStream(call, fetching.caller(call, headers), this, leading, fetching.quotas());
                     streams.add(stream);
                     stream.open();
                     if (ending) {
@@ -115,8 +115,6 @@ leading.leadership().onChange(() -> timers.schedule(0, () -> streams.forEach(Pro
                 .orElse("");
     }
 
-
-
     ProducerOwners owners() {
         return owners;
     }
@@ -124,16 +122,6 @@ leading.leadership().onChange(() -> timers.schedule(0, () -> streams.forEach(Pro
     ExpansionLimit expansions() {
         return expansions;
     }
-
-
-
-
-
-
-
-
-
-
 
     /** Returns the memory limit for one user's throttled requests, which leaves memory for other users. */
     public long slowedBytesMax() {

@@ -99,10 +99,7 @@ final class FetchAnswer {
                 ByteBuffer batch = ByteBuffer.allocate(part.batch().sizeBytes())
                         .put(part.batch().bytes())
                         .flip();
-                append(
-                        run,
-                        withPayload(stored, batch),
-                        run.firstOrdinal() - part.firstOrdinal());
+                append(run, withPayload(stored, batch), run.firstOrdinal() - part.firstOrdinal());
                 return true;
             }
             if (!fits(stored.payloadBytes(), bytesMax)) {
@@ -110,9 +107,7 @@ final class FetchAnswer {
             }
             boolean skipped = !group.isEmpty()
                     && !Release.targetGroupOf(stored.payload()).orElse(group).equals(group);
-            Entry entry = skipped
-                    ? withPayload(stored, ByteBuffer.allocate(0))
-                    : readable(run, stored);
+            Entry entry = skipped ? withPayload(stored, ByteBuffer.allocate(0)) : readable(run, stored);
             // A payload that was sliced or expanded from a batch starts with the first message of the run.
             boolean isCut = skipped || (entry != stored && Command.kindOf(entry.payload()) == Command.Kind.PUBLISH);
             append(run, entry, isCut ? 0 : run.firstOrdinal());
@@ -120,10 +115,10 @@ final class FetchAnswer {
         }
 
         private static Entry withPayload(Entry entry, ByteBuffer payload) {
-return Entry.of(entry.index(), entry.term(), entry.type(), payload);
-}
+            return Entry.of(entry.index(), entry.term(), entry.type(), payload);
+        }
 
-private boolean fits(int bytes, int bytesMax) {
+        private boolean fits(int bytes, int bytesMax) {
             return isEmpty() || payloadBytes + bytes <= bytesMax;
         }
 

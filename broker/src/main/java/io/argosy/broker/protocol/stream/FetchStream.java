@@ -72,7 +72,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
     private final ServerCall<FetchRequest, FetchAnswer> call;
     private final StreamCaller caller;
     private final BatchReads reads;
-private final Timers timers;
+    private final Timers timers;
 
     // Guarded by this. gRPC's threads, the applier, timers and workers each hold the lock only briefly.
     private final Deque<Request> ready = new ArrayDeque<>();
@@ -129,7 +129,7 @@ private final Timers timers;
         this.call = call;
         this.caller = caller;
         this.timers = fetching.leading().timers();
-this.reads = fetching.leading().batchReads();
+        this.reads = fetching.leading().batchReads();
         this.memory = new FetchMemory(caller.connection(), caller.identity().user());
     }
 
@@ -143,8 +143,7 @@ this.reads = fetching.leading().batchReads();
 
     @Override
     public void onMessage(FetchRequest message) {
-        Request request =
-                new Request(bounded(message), timers.nanoTime());
+        Request request = new Request(bounded(message), timers.nanoTime());
         synchronized (this) {
             if (ended) {
                 return;
@@ -392,7 +391,8 @@ this.reads = fetching.leading().batchReads();
         if (leftNanos > 0) {
             return serveLater(request, Math.min(leftNanos, PAUSE_RECHECK_NANOS));
         }
-        return sendEmpty(request, Code.MESSAGE_NOT_FOUND, "the consumer group is paused", request.ask.getOffset(), Bounds.NONE);
+        return sendEmpty(
+                request, Code.MESSAGE_NOT_FOUND, "the consumer group is paused", request.ask.getOffset(), Bounds.NONE);
     }
 
     private boolean serveLater(Request request, long delayNanos) {
@@ -436,13 +436,13 @@ this.reads = fetching.leading().batchReads();
     }
 
     private boolean refuse(Request request, Lookup lookup) {
-BrokerError error = lookup.error().orElseThrow();
-return sendEmpty(request, ErrorStatuses.code(error.code()), error.text(), lookup.nextOffset(), lookup.bounds());
-}
+        BrokerError error = lookup.error().orElseThrow();
+        return sendEmpty(request, ErrorStatuses.code(error.code()), error.text(), lookup.nextOffset(), lookup.bounds());
+    }
 
-private boolean sendEmpty(Request request, Code code, String text, long nextOffset, Bounds bounds) {
-return send(request, FetchAnswer.empty(request.ask.getCorrelation(), code, text, nextOffset, bounds), 0);
-}
+    private boolean sendEmpty(Request request, Code code, String text, long nextOffset, Bounds bounds) {
+        return send(request, FetchAnswer.empty(request.ask.getCorrelation(), code, text, nextOffset, bounds), 0);
+    }
 
     private boolean read(Request request, Cursor cursor, Lookup lookup, int bytesMax) {
         FetchRequest ask = request.ask;
@@ -469,11 +469,11 @@ return send(request, FetchAnswer.empty(request.ask.getCorrelation(), code, text,
         onDisk = fromDisk;
         runBytes = Math.max(1, (3 * runBytes + answer.payloadBytes() / answer.runs()) / 4);
         long messages = answer.nextOffset() - ask.getOffset();
-if (fromDisk) {
-readDisk = true;
-fetching.sentFromDisk(answer.payloadBytes(), messages);
-}
-request.quota.ifPresent(quota -> quota.take(Direction.OUT, messages, answer.payloadBytes(), timers.nanoTime()));
+        if (fromDisk) {
+            readDisk = true;
+            fetching.sentFromDisk(answer.payloadBytes(), messages);
+        }
+        request.quota.ifPresent(quota -> quota.take(Direction.OUT, messages, answer.payloadBytes(), timers.nanoTime()));
         cursor.sent(answer.nextOffset());
         return send(request, answer.build(ask.getCorrelation(), lookup.bounds()), answer.payloadBytes());
     }

@@ -76,8 +76,10 @@ public final class Fetching implements AutoCloseable {
         this.namespaces = namespaces;
         this.quotas = quotas;
         this.config = config;
-        this.tailWorkers = Executors.newFixedThreadPool(config.tailThreads(), DaemonThreads.numbered(threadName + "-tail"));
-        this.diskWorkers = Executors.newFixedThreadPool(config.diskThreads(), DaemonThreads.numbered(threadName + "-disk"));
+        this.tailWorkers =
+                Executors.newFixedThreadPool(config.tailThreads(), DaemonThreads.numbered(threadName + "-tail"));
+        this.diskWorkers =
+                Executors.newFixedThreadPool(config.diskThreads(), DaemonThreads.numbered(threadName + "-disk"));
         this.rooms =
                 ThreadLocal.withInitial(() -> ByteBuffer.allocateDirect(config.answerBytesMax() + ROOM_SLACK_BYTES));
         this.pace = new CatchUpPace(
@@ -95,14 +97,10 @@ public final class Fetching implements AutoCloseable {
         });
     }
 
-
-
     /** Returns the listener that must be notified of new messages. */
     public QueueListener listener() {
         return waiting;
     }
-
-
 
     ServerCall.Listener<FetchRequest> open(ServerCall<FetchRequest, FetchAnswer> call, Metadata headers) {
         FetchStream stream = new FetchStream(this, call, caller(call, headers));
@@ -212,11 +210,9 @@ public final class Fetching implements AutoCloseable {
     }
 
     /** Adds to the size of the unread responses; a negative value subtracts. */
-void addUnread(long bytes) {
+    void addUnread(long bytes) {
         underWayBytes.addAndGet(bytes);
     }
-
-
 
     @Override
     public void close() {

@@ -4,8 +4,6 @@ package io.argosy.broker.protocol.stream;
 @FunctionalInterface
 public interface ProduceMeter {
 
-    
-
     /** @param code the numeric value of an apache.rocketmq.v2.Code */
     void answered(int code, long tookNanos);
 }

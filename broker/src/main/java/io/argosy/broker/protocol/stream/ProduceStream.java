@@ -52,8 +52,8 @@ final class ProduceStream extends ServerCall.Listener<BatchIn> {
     private final String chargedUser;
 
     private final BulkService service;
-private final Leading leading;
-private final UserQuotas quotas;
+    private final Leading leading;
+    private final UserQuotas quotas;
     private final Steps steps = new Steps(this, this::nextStep);
 
     // Guarded by this. Network threads, the applier and timers all use the stream, and a gRPC call is not thread-safe.
@@ -91,13 +91,18 @@ private final UserQuotas quotas;
         }
     }
 
-    ProduceStream(ServerCall<BatchIn, ProduceResponse> call, StreamCaller caller, BulkService service, Leading leading, UserQuotas quotas) {
+    ProduceStream(
+            ServerCall<BatchIn, ProduceResponse> call,
+            StreamCaller caller,
+            BulkService service,
+            Leading leading,
+            UserQuotas quotas) {
         this.call = call;
         this.caller = caller;
         this.chargedUser = caller.identity().user();
         this.service = service;
-this.leading = leading;
-this.quotas = quotas;
+        this.leading = leading;
+        this.quotas = quotas;
     }
 
     synchronized void open() {
@@ -224,8 +229,6 @@ this.quotas = quotas;
         }
     }
 
-
-
     private void holdOver() {
         synchronized (this) {
             holdTimer = null;
@@ -241,7 +244,7 @@ this.quotas = quotas;
     }
 
     private void take(Request request, boolean isLeader) {
-if (!isLeader) {
+        if (!isLeader) {
             endAll(request, PendingRequest::notLeader);
             return;
         }
@@ -307,8 +310,6 @@ if (!isLeader) {
             completion.reject(ErrorCode.INTERNAL_ERROR, "see the server's log");
         }
     }
-
-
 
     private String user() {
         return caller.identity().user();
@@ -381,7 +382,9 @@ if (!isLeader) {
                 note(by);
             }
             Optional<TopicView> topic = leading.state().topics().topic(request.topic);
-answer(request, ProduceOutcome.newBuilder()
+            answer(
+                    request,
+                    ProduceOutcome.newBuilder()
                             .setCorrelation(request.in.correlation() + ordinal)
                             .setCode(Code.OK_VALUE)
                             .setBaseOffset(baseOffset)

@@ -19,8 +19,6 @@ record StreamCaller(
         ClientConnection connection)
         implements Caller {
 
-
-
     /** Returns the full name, with its namespace, of a topic or consumer group that the client names. */
     String fullName(String name) {
         return namespaces.get().full(headers.namespace(), name);

@@ -119,11 +119,7 @@ class MultiQueueEntriesTest {
     @Test
     void aRequestThatSharesEntriesCountsAsASendForThePacingOfReleases() {
         TopicDoor door = LeaderUnderTest.topicDoor(
-                leader.proposals,
-                leader.topics,
-                leader.autoCreate,
-                leader.gate,
-                leader.clock);
+                leader.proposals, leader.topics, leader.autoCreate, leader.gate, leader.clock);
         Delays delays = new Delays("g1", leader.features, leader.waiting, () -> true);
 
         publish(new PublishCompact(leader.proposals, door, leader.features, delays, leader.clock), round(1));

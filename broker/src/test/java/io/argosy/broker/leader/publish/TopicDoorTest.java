@@ -60,7 +60,11 @@ final class TopicDoorTest {
                 () -> maySpread,
                 WriteGate.OPEN,
                 leader.clock);
-        door.find(CALLER, "orders", TopicType.NORMAL, outcome -> assertThat(outcome.isDone()).isTrue());
+        door.find(
+                CALLER,
+                "orders",
+                TopicType.NORMAL,
+                outcome -> assertThat(outcome.isDone()).isTrue());
         return leader.topics.topic("orders").orElseThrow().topicId();
     }
 }

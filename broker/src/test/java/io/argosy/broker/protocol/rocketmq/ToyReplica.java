@@ -5,6 +5,7 @@ import io.argosy.broker.api.CallContext;
 import io.argosy.broker.leader.access.ClientRights;
 import io.argosy.broker.leader.core.Leadership;
 import io.argosy.broker.leader.core.WorkingMemory;
+import io.argosy.broker.leader.quota.QuotaMeter;
 import io.argosy.broker.leader.quota.UserQuotas;
 import io.argosy.broker.leader.session.ClientRegistry;
 import io.argosy.broker.protocol.rocketmq.ClientCall.Messages;
@@ -121,7 +122,7 @@ final class ToyReplica {
                 clients,
                 rights,
                 () -> Namespaces.NONE,
-                UserQuotas.NONE,
+                new UserQuotas((user, quota) -> new QuotaMeter.Counts(() -> {}, () -> {}), () -> 0),
                 new SettingsAnswer(SettingsPolicy.DEFAULT),
                 peer -> Optional.ofNullable(others.get(peer)),
                 new PeerProver(SECRET, "toy/" + id, random, Duration.ofSeconds(2)),
@@ -129,7 +130,7 @@ final class ToyReplica {
                 clientLimits,
                 timers,
                 InstantSource.system(),
-                CatchUp.OVER,
+                new CaughtUp(),
                 () -> true,
                 Optional.empty(),
                 List.of()));
@@ -239,6 +240,18 @@ final class ToyReplica {
             return topic.equals("known")
                     ? List.of(new Place(groups().get(0), 4, List.of(MessageType.NORMAL)))
                     : List.of();
+        }
+    }
+
+    private static final class CaughtUp implements CatchUp {
+        @Override
+        public boolean isOver() {
+            return true;
+        }
+
+        @Override
+        public boolean lacksMuch() {
+            return false;
         }
     }
 }
