@@ -3,6 +3,7 @@ package io.argosy.cli.cluster;
 import io.argosy.admin.AdminClient;
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.Waits;
+import io.argosy.admin.change.GroupReplicas;
 import io.argosy.admin.format.Json;
 import io.argosy.admin.health.Leaderless;
 import io.argosy.admin.health.SeenReplica;

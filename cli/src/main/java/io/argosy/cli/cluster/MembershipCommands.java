@@ -2,6 +2,7 @@ package io.argosy.cli.cluster;
 
 import io.argosy.admin.AdminClient;
 import io.argosy.admin.CommandFailure;
+import io.argosy.admin.change.GroupReplicas;
 import io.argosy.admin.format.Json;
 import io.argosy.admin.health.SeenReplica;
 import io.argosy.cli.connection.OnBrokerGroup;
@@ -40,7 +41,7 @@ final class MembershipCommands {
 
         @Override
         protected void run(AdminClient admin, Group group) {
-            GroupReplicas.add(admin, group, id, replica);
+            replica.addTo(admin, group, id);
             tell("ReplicaAdded", "replica " + id + " is a learner now; next: argosy raft promote");
         }
     }
@@ -132,7 +133,7 @@ final class MembershipCommands {
                         + ". Choose an ID that was never used, or remove replica " + id + " with 'argosy raft remove'");
             }
             if (member.isEmpty()) {
-                GroupReplicas.add(admin, group, newId, replica);
+                replica.addTo(admin, group, newId);
                 common.say("replica " + newId + " is a learner and is catching up");
             }
             GroupReplicas.promote(admin, group, newId, wait, System::nanoTime, common::say);

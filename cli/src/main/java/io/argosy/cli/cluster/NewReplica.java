@@ -1,6 +1,10 @@
 package io.argosy.cli.cluster;
 
+import io.argosy.admin.AdminClient;
 import io.argosy.admin.CommandFailure;
+import io.argosy.admin.change.GroupReplicas;
+import io.argosy.client.ClusterDescription.Group;
+import io.argosy.proto.v1.AddLearner;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -56,5 +60,15 @@ final class NewReplica {
             // Reported by the exception below.
         }
         throw CommandFailure.usage("'" + peer + "' is not a valid address; use HOST:PORT");
+    }
+
+    /** Adds this replica to the broker group as a learner. */
+    void addTo(AdminClient client, Group group, int id) {
+        var learner = AddLearner.newBuilder()
+                .setReplicaId(id)
+                .setPeerAddress(peer())
+                .setClientAddress(client())
+                .setAdminAddress(admin());
+        GroupReplicas.add(client, group, learner.build(), givenAdmin().isPresent(), () -> beside(-1));
     }
 }

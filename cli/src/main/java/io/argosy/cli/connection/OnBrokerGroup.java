@@ -3,7 +3,7 @@ package io.argosy.cli.connection;
 import io.argosy.admin.AdminClient;
 import io.argosy.admin.EachBrokerGroup;
 import io.argosy.client.ClusterDescription.Group;
-import io.argosy.server.forwarding.HandleOrigin;
+import io.argosy.wire.route.HandleOrigin;
 import java.util.List;
 import java.util.Optional;
 import picocli.CommandLine.Mixin;

@@ -5,6 +5,7 @@ import io.argosy.admin.AdminClient;
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.EachBrokerGroup;
 import io.argosy.admin.EachBrokerGroup.Part;
+import io.argosy.admin.change.GroupPlaces;
 import io.argosy.admin.format.Durations;
 import io.argosy.admin.format.Json;
 import io.argosy.admin.query.GroupSettings;
@@ -80,9 +81,8 @@ final class GroupSettingsCommands {
                     .setName(name)
                     .setCreate(true)
                     .build())) {
-                each
-                        .doWithoutTheSilent(); // There are no settings to copy, and the first consumer creates the
-                                               // group in an unreachable broker group.
+                each.doWithoutTheSilent(); // There are no settings to copy, and the first consumer creates the
+                // group in an unreachable broker group.
             }
             if (request.hasAttempts() || request.hasDelays() || request.hasIfAllFail()) {
                 warnIfAttemptsEndBeforeBackoff(settings);

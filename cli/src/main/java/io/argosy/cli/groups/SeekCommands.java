@@ -5,6 +5,7 @@ import io.argosy.admin.AdminClient;
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.EachBrokerGroup;
 import io.argosy.admin.EachBrokerGroup.Part;
+import io.argosy.admin.change.GroupPlaces;
 import io.argosy.admin.format.Fields;
 import io.argosy.admin.format.Json;
 import io.argosy.admin.format.Look;

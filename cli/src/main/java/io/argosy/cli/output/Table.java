@@ -2,215 +2,25 @@ package io.argosy.cli.output;
 
 import io.argosy.admin.format.Fields;
 import io.argosy.admin.format.Fields.Heading;
-import java.util.ArrayList;
-import java.util.Comparator;
+import io.argosy.admin.format.TextTable;
 import java.util.List;
-import java.util.Optional;
-import java.util.function.ToIntFunction;
-import java.util.regex.Pattern;
 import picocli.CommandLine.Model.UsageMessageSpec;
 
-/**
- * Renders a text table. Columns are as wide as their widest cell, and numbers are right-aligned. Wide characters, such
- * as CJK, count as two terminal columns.
- */
+/** Formats tables for the width of the terminal. Without a terminal, each row is one line. */
 public final class Table {
 
-    private static final String GAP = "  ";
-    /** The minimum width to which a text column shrinks on a narrow terminal. */
-    private static final int TEXT_COLUMNS_MIN = 20;
+    private static final int UNLIMITED = 1_000_000;
 
-    private static final int ENDLESS = 1_000_000;
-    private static final Pattern NUMBER = Pattern.compile("-|\\d[\\d.,]*");
-
-    /**
-     * The layout of one column.
-     *
-     * @param index the position of the column's cell in each row
-     */
-    private record Column(Heading heading, int index, boolean number, int width) {
-
-        int widthMin() {
-            return heading.look().text()
-                    ? Math.min(width, Math.max(TEXT_COLUMNS_MIN, Table.width(heading.title())))
-                    : width;
-        }
-
-        Column narrowed(int columns) {
-            return new Column(heading, index, number, columns);
-        }
-    }
-
-    private final int columnsMax;
-    private final List<Column> columns = new ArrayList<>();
-    /** The column that is printed on its own line below each row if the table is too wide. */
-    private Optional<Column> below = Optional.empty();
-
-    private Table(List<Heading> headings, List<List<String>> rows, int columnsMax) {
-        this.columnsMax = columnsMax;
-        for (int i = 0; i < headings.size(); i++) {
-            Heading heading = headings.get(i);
-            int width = width(heading.title());
-            boolean number = !heading.look().name();
-            boolean empty = true;
-            for (List<String> row : rows) {
-                String cell = row.get(i);
-                width = Math.max(width, width(cell));
-                number &= NUMBER.matcher(cell).matches();
-                empty &= cell.isEmpty();
-            }
-            if (!empty || !heading.look().sparse()) {
-                columns.add(new Column(heading, i, number, width));
-            }
-        }
-    }
+    private Table() {}
 
     public static <T> String of(Fields<T> fields, List<T> items) {
         return of(fields.headings(), fields.cells(items));
     }
 
-    /** Renders the table, limited to the terminal's width if there is a terminal. */
     static String of(List<Heading> headings, List<List<String>> rows) {
-        return of(headings, rows, terminalColumns());
-    }
-
-    /**
-     * Returns the terminal's width. Without a terminal the width is unlimited, so that each row stays on one line for
-     * {@code grep}.
-     */
-    private static int terminalColumns() {
-        return new UsageMessageSpec().width(ENDLESS).autoWidth(true).width();
-    }
-
-    /**
-     * Renders the table.
-     *
-     * @param columnsMax the maximum width; columns are dropped or wrapped to fit, as their headings specify
-     */
-    static String of(List<Heading> headings, List<List<String>> rows, int columnsMax) {
-        Table table = new Table(headings, rows, columnsMax);
-        table.fit();
-        StringBuilder text = new StringBuilder();
-        table.print(headings.stream().map(Heading::title).toList(), text);
-        rows.forEach(row -> table.print(row, text));
-        return text.toString();
-    }
-
-    private void fit() {
-        if (isTooWide()) {
-            below = columns.stream()
-                    .filter(column -> column.heading.look().handle())
-                    .findFirst();
-            below.ifPresent(columns::remove);
-        }
-        columns.stream()
-                .filter(column -> column.heading.look().leftOut() > 0)
-                .sorted(Comparator.comparingInt(column -> column.heading.look().leftOut()))
-                .toList()
-                .forEach(column -> {
-                    if (isTooWide()) {
-                        columns.remove(column);
-                    }
-                });
-        narrowTexts();
-    }
-
-    private boolean isTooWide() {
-        return total(Column::widthMin) > columnsMax;
-    }
-
-    private int total(ToIntFunction<Column> width) {
-        return columns.stream().mapToInt(width).sum() + GAP.length() * (columns.size() - 1);
-    }
-
-    /** Shrinks the widest text column repeatedly until the table fits. The terminal wraps any remaining excess. */
-    private void narrowTexts() {
-        for (int total = total(Column::width); total > columnsMax; total--) {
-            Optional<Column> widest = columns.stream()
-                    .filter(column -> column.width > column.widthMin())
-                    .max(Comparator.comparingInt(Column::width));
-            if (widest.isEmpty()) {
-                return;
-            }
-            columns.set(columns.indexOf(widest.get()), widest.get().narrowed(widest.get().width - 1));
-        }
-    }
-
-    private void print(List<String> row, StringBuilder text) {
-        List<List<String>> cells = new ArrayList<>();
-        int lines = 1;
-        for (Column column : columns) {
-            List<String> cell = broken(row.get(column.index), column.width);
-            cells.add(cell);
-            lines = Math.max(lines, cell.size());
-        }
-        for (int at = 0; at < lines; at++) {
-            StringBuilder line = new StringBuilder();
-            for (int i = 0; i < cells.size(); i++) {
-                String part = at < cells.get(i).size() ? cells.get(i).get(at) : "";
-                String space = " ".repeat(columns.get(i).width - width(part));
-                line.append(columns.get(i).number ? space + part : part + space).append(GAP);
-            }
-            text.append(line.toString().stripTrailing()).append(System.lineSeparator());
-        }
-        below.ifPresent(column -> text.append(GAP).append(row.get(column.index)).append(System.lineSeparator()));
-    }
-
-    /** Wraps a cell at spaces, or within a word that is longer than the column. */
-    private static List<String> broken(String cell, int columnsMax) {
-        if (width(cell) <= columnsMax) {
-            return List.of(cell);
-        }
-        List<String> lines = new ArrayList<>();
-        int from = 0;
-        int space = -1;
-        int columns = 0;
-        int at = 0;
-        while (at < cell.length()) {
-            int next = width(cell.codePointAt(at));
-            if (columns + next > columnsMax) {
-                int end = cell.charAt(at) != ' ' && space > from ? space : at;
-                lines.add(cell.substring(from, end));
-                from = cell.charAt(end) == ' ' ? end + 1 : end;
-                at = from;
-                columns = 0;
-                continue;
-            }
-            if (cell.charAt(at) == ' ') {
-                space = at;
-            }
-            columns += next;
-            at += Character.charCount(cell.codePointAt(at));
-        }
-        lines.add(cell.substring(from));
-        return lines;
-    }
-
-    /** Returns the display width in terminal columns. */
-    private static int width(String text) {
-        return text.codePoints().map(Table::width).sum();
-    }
-
-    private static int width(int codePoint) {
-        if (codePoint < 0x300) {
-            return 1;
-        }
-        return switch (Character.getType(codePoint)) {
-            case Character.NON_SPACING_MARK, Character.ENCLOSING_MARK, Character.FORMAT -> 0;
-            default -> isWide(codePoint) ? 2 : 1;
-        };
-    }
-
-    /** Returns whether the character is in one of the common wide or fullwidth blocks of Unicode Standard Annex 11. */
-    private static boolean isWide(int codePoint) {
-        return (codePoint >= 0x1100 && codePoint <= 0x115F)
-                || (codePoint >= 0x2E80 && codePoint <= 0xA4CF && codePoint != 0x303F)
-                || (codePoint >= 0xAC00 && codePoint <= 0xD7A3)
-                || (codePoint >= 0xF900 && codePoint <= 0xFAFF)
-                || (codePoint >= 0xFE30 && codePoint <= 0xFE6F)
-                || (codePoint >= 0xFF00 && codePoint <= 0xFF60)
-                || (codePoint >= 0xFFE0 && codePoint <= 0xFFE6)
-                || (codePoint >= 0x1F300 && codePoint <= 0x1FAFF)
-                || (codePoint >= 0x20000 && codePoint <= 0x3FFFD);
+        return TextTable.of(
+                headings,
+                rows,
+                new UsageMessageSpec().width(UNLIMITED).autoWidth(true).width());
     }
 }

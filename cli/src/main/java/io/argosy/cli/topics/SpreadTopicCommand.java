@@ -4,6 +4,7 @@ import io.argosy.admin.AdminClient;
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.EachBrokerGroup;
 import io.argosy.admin.EachBrokerGroup.Part;
+import io.argosy.admin.change.NewTopic;
 import io.argosy.admin.query.ListTopics;
 import io.argosy.admin.query.ListTopics.Row;
 import io.argosy.admin.query.TopicPlaces;
@@ -81,7 +82,10 @@ final class SpreadTopicCommand extends OnEachGroup {
             List<Part<TopicInfo>> added = spread(admin, each, new TopicPlaces(parts), targets);
             if (!all) {
                 added.forEach(place -> NewTopic.awaitRoute(
-                        common, name, place.group().name(), place.answer().getQueueCount()));
+                        common.access(),
+                        name,
+                        place.group().name(),
+                        place.answer().getQueueCount()));
             }
             if (!all || !added.isEmpty()) {
                 parts.addAll(added);

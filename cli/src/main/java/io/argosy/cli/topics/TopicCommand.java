@@ -4,6 +4,7 @@ import io.argosy.admin.AdminClient;
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.EachBrokerGroup;
 import io.argosy.admin.EachBrokerGroup.Part;
+import io.argosy.admin.change.NewTopic;
 import io.argosy.admin.query.DescribeTopic;
 import io.argosy.admin.query.ListTopics;
 import io.argosy.admin.query.TopicPlaces;
@@ -135,7 +136,10 @@ public final class TopicCommand extends CommandGroup {
                                     + " version. Upgrade the brokers, then run 'argosy topic alter --type fifo "
                                     + ShownName.last(name) + "'");
                     NewTopic.awaitRoute(
-                            common, name, part.group().name(), part.answer().getQueueCount());
+                            common.access(),
+                            name,
+                            part.group().name(),
+                            part.answer().getQueueCount());
                 }
             }
             common.show("Topic", topic.json(), () -> Table.of(ListTopics.FIELDS, topic.rows()));

@@ -10,6 +10,7 @@ import io.argosy.admin.AdminClient;
 import io.argosy.admin.AtOnce;
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.ExitCodes;
+import io.argosy.admin.change.GroupReplicas;
 import io.argosy.broker.Broker;
 import io.argosy.broker.BrokerConfig;
 import io.argosy.broker.ReplicaAddresses;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.argosy.admin.format.Fields;
 import io.argosy.admin.format.Fields.Heading;
 import io.argosy.admin.format.Look;
+import io.argosy.admin.format.TextTable;
 import java.io.IOException;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
@@ -118,7 +119,8 @@ final class TableTest {
             List<Heading> layout = each.getValue();
             List<String> row = layout.stream().map(TableTest::cell).toList();
 
-            List<String> lines = Table.of(layout, List.of(row), NARROW).lines().toList();
+            List<String> lines =
+                    TextTable.of(layout, List.of(row), NARROW).lines().toList();
 
             String wide = row.contains(HANDLE) ? HANDLE : "no handle";
             assertThat(lines)
@@ -136,7 +138,7 @@ final class TableTest {
             }
             assertThat(Table.of(layout, List.of(row)).lines())
                     .as("without a terminal " + each.getKey() + " has all")
-                    .containsExactly(Table.of(layout, List.of(row), Integer.MAX_VALUE)
+                    .containsExactly(TextTable.of(layout, List.of(row), Integer.MAX_VALUE)
                             .lines()
                             .toArray(String[]::new))
                     .hasSize(2)
@@ -162,9 +164,9 @@ final class TableTest {
                 new Heading("FULL", Look.PLAIN.leftOut(1)));
         List<List<String>> rows = List.of(List.of("orders", "normal", "delete-oldest"));
 
-        assertThat(Table.of(layout, rows, 29)).contains("orders  normal  delete-oldest");
-        assertThat(Table.of(layout, rows, 28)).contains("orders  normal").doesNotContain("FULL", "delete-oldest");
-        assertThat(Table.of(layout, rows, 13)).contains("orders").doesNotContain("TYPE", "normal");
+        assertThat(TextTable.of(layout, rows, 29)).contains("orders  normal  delete-oldest");
+        assertThat(TextTable.of(layout, rows, 28)).contains("orders  normal").doesNotContain("FULL", "delete-oldest");
+        assertThat(TextTable.of(layout, rows, 13)).contains("orders").doesNotContain("TYPE", "normal");
     }
 
     @Test
@@ -172,7 +174,7 @@ final class TableTest {
         List<Heading> layout = List.of(
                 new Heading("GROUP", Look.PLAIN), new Heading("LAG", Look.SPARSE), new Heading("PAUSED", Look.SPARSE));
 
-        assertThat(Table.of(layout, List.of(List.of("billing", "", ""), List.of("mails", "5", "")), 80)
+        assertThat(TextTable.of(layout, List.of(List.of("billing", "", ""), List.of("mails", "5", "")), 80)
                         .lines())
                 .containsExactly("GROUP    LAG", "billing", "mails    5");
     }
@@ -203,7 +205,7 @@ final class TableTest {
 
     @Test
     void textsAreBrokenBetweenWordsAndNumbersAreNot() {
-        String table = Table.of(
+        String table = TextTable.of(
                 LAYOUT,
                 List.of(
                         List.of("a-text-with-a-word-that-has-no-end-in-sight", "billing", "1234567890"),

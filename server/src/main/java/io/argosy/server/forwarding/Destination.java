@@ -10,6 +10,7 @@ import io.argosy.server.rocketmq.IncomingCall;
 import io.argosy.wire.name.Namespaces;
 import io.argosy.wire.protocol.ClientMethod;
 import io.argosy.wire.protocol.NamesInRequests;
+import io.argosy.wire.route.HandleOrigin;
 import io.argosy.wire.route.RouteEncoder;
 import io.argosy.wire.route.RouteSource;
 import io.argosy.wire.route.RouteSource.Group;

@@ -21,6 +21,7 @@ import io.argosy.proto.v2.Resource;
 import io.argosy.proto.v2.SendMessageRequest;
 import io.argosy.proto.v2.UpdateOffsetRequest;
 import io.argosy.wire.protocol.ClientMethod;
+import io.argosy.wire.route.HandleOrigin;
 import io.argosy.wire.route.RouteSource;
 import io.argosy.wire.route.RouteSource.Group;
 import io.argosy.wire.route.RouteSource.Place;

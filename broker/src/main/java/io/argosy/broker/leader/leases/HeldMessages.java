@@ -5,7 +5,7 @@ import io.argosy.broker.state.group.Lease;
 import io.argosy.broker.state.group.ProgressChange;
 import io.argosy.broker.state.group.QueueProgress;
 import io.argosy.broker.state.group.QueueRef;
-import io.argosy.server.forwarding.HandleOrigin;
+import io.argosy.wire.route.HandleOrigin;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;

@@ -2,7 +2,7 @@ package io.argosy.broker.leader.leases;
 
 import io.argosy.broker.state.group.Lease;
 import io.argosy.broker.state.group.QueueRef;
-import io.argosy.server.forwarding.HandleOrigin;
+import io.argosy.wire.route.HandleOrigin;
 import java.nio.ByteBuffer;
 import java.util.Base64;
 import java.util.Optional;

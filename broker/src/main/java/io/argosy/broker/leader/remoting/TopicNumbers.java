@@ -1,6 +1,6 @@
 package io.argosy.broker.leader.remoting;
 
-import io.argosy.server.forwarding.HandleOrigin;
+import io.argosy.wire.route.HandleOrigin;
 import java.util.Optional;
 
 /**

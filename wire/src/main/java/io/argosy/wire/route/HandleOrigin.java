@@ -1,4 +1,4 @@
-package io.argosy.server.forwarding;
+package io.argosy.wire.route;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -42,7 +42,7 @@ public final class HandleOrigin {
     }
 
     /** Returns the broker group mark in a receipt handle, or 0 if the handle is invalid or from an older broker. */
-    static int ofReceipt(String handle) {
+    public static int ofReceipt(String handle) {
         return decoded(handle)
                 .filter(bytes -> bytes.length == RECEIPT_BYTES)
                 .map(bytes -> (int) (ByteBuffer.wrap(bytes).getLong(RECEIPT_MARK_AT) >>> RECEIPT_MARK_SHIFT))

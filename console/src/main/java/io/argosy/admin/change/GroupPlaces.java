@@ -1,4 +1,4 @@
-package io.argosy.cli.groups;
+package io.argosy.admin.change;
 
 import io.argosy.admin.AdminClient;
 import io.argosy.admin.CommandFailure;
@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /** The settings of one consumer group in each broker group that responded. */
-final class GroupPlaces {
+public final class GroupPlaces {
     /** The settings by broker group. A value is empty if the consumer group does not exist there. */
     private final Map<Group, Optional<ConfigureGroupRequest>> settings = new LinkedHashMap<>();
 
@@ -22,7 +22,7 @@ final class GroupPlaces {
         parts.forEach(part -> settings.put(part.group(), part.answer()));
     }
 
-    static GroupPlaces of(AdminClient admin, EachBrokerGroup each, List<Group> groups, String name) {
+    public static GroupPlaces of(AdminClient admin, EachBrokerGroup each, List<Group> groups, String name) {
 
         return new GroupPlaces(each.look(
                 admin,
@@ -31,12 +31,12 @@ final class GroupPlaces {
                         () -> admin.at(where).describeGroup(name).getSettings().getOwn())));
     }
 
-    List<Group> answering() {
+    public List<Group> answering() {
         return List.copyOf(settings.keySet());
     }
 
     /** Returns the broker groups in which the consumer group exists (true) or does not exist (false). */
-    List<Group> having(boolean it) {
+    public List<Group> having(boolean it) {
         return settings.keySet().stream()
                 .filter(where -> at(where).isPresent() == it)
                 .toList();
@@ -62,7 +62,7 @@ final class GroupPlaces {
      * Applies the change in the given broker groups. Creates the consumer group where it is missing, if it exists in
      * another broker group.
      */
-    List<Part<GroupSettingsInfo>> change(
+    public List<Part<GroupSettingsInfo>> change(
             AdminClient admin, EachBrokerGroup each, List<Group> groups, ConfigureGroupRequest change) {
         long nowMillis = System.currentTimeMillis();
         return each.change(

@@ -1,4 +1,4 @@
-package io.argosy.cli.groups;
+package io.argosy.admin.change;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,7 +1,7 @@
-package io.argosy.cli.topics;
+package io.argosy.admin.change;
 
+import io.argosy.admin.ClusterAccess;
 import io.argosy.admin.ClusterClient;
-import io.argosy.cli.connection.CommonOptions;
 import io.argosy.client.ArgosyException;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.QueueRef;
@@ -13,7 +13,7 @@ import java.util.concurrent.locks.LockSupport;
  * Selects the broker groups for a new topic, and waits for its route. Until the name servers learn of the topic, they
  * give clients the default number of queues.
  */
-final class NewTopic {
+public final class NewTopic {
 
     private static final long PATIENCE_NANOS = Duration.ofSeconds(2).toNanos();
     private static final long PAUSE_NANOS = Duration.ofMillis(20).toNanos();
@@ -21,22 +21,22 @@ final class NewTopic {
     private NewTopic() {}
 
     /** Returns the broker groups that accept new topics. Draining groups are excluded, unless there are no others. */
-    static List<Group> takers(List<Group> groups) {
+    public static List<Group> takers(List<Group> groups) {
         List<Group> staying = groups.stream().filter(group -> !group.leaving()).toList();
         return staying.isEmpty() ? groups : staying;
     }
 
     /** Waits up to two seconds until the topic's route has the given number of queues in the broker group. */
-    static void awaitRoute(CommonOptions common, String topic, String where, int queues) {
+    public static void awaitRoute(ClusterAccess cluster, String topic, String where, int queues) {
         long beganNanos = System.nanoTime();
-        while (!isKnown(common, topic, where, queues) && System.nanoTime() - beganNanos < PATIENCE_NANOS) {
+        while (!isKnown(cluster, topic, where, queues) && System.nanoTime() - beganNanos < PATIENCE_NANOS) {
             LockSupport.parkNanos(PAUSE_NANOS);
         }
     }
 
-    private static boolean isKnown(CommonOptions common, String topic, String where, int queues) {
+    private static boolean isKnown(ClusterAccess cluster, String topic, String where, int queues) {
         // Use a new client for each check, because clients cache routes.
-        try (ClusterClient client = common.client()) {
+        try (ClusterClient client = cluster.client()) {
             int last = client.askOnce(asked -> asked.queues(topic)).stream()
                     .filter(queue ->
                             queue.group().equals(where) || queue.group().startsWith(where + "/"))

@@ -1,4 +1,4 @@
-package io.argosy.cli.cluster;
+package io.argosy.admin.change;
 
 import io.argosy.admin.AdminClient;
 import io.argosy.admin.CommandFailure;
@@ -24,11 +24,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /**
  * Sends membership changes and leadership transfers to the leader of a broker group, and retries transient rejections.
  */
-final class GroupReplicas {
+public final class GroupReplicas {
 
     private static final Duration PAUSE = Duration.ofMillis(200);
     private static final long SAY_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -186,16 +187,20 @@ final class GroupReplicas {
                         "broker group " + group.name() + " has " + Leaderless.problem(seen, answers)));
     }
 
-    static void add(AdminClient admin, Group group, int id, NewReplica replica) {
+    /**
+     * Adds a learner.
+     *
+     * @param adminGiven whether the operator specified the admin address, which is then verified
+     * @param defaultPeer the peer address to suggest if the given one is an admin port
+     */
+    public static void add(
+            AdminClient admin, Group group, AddLearner learner, boolean adminGiven, Supplier<String> defaultPeer) {
         // The leader verifies the replica ID at the peer address, but not at the client and admin addresses.
-        replica.givenAdmin().ifPresent(address -> checkAdmin(admin, id, address));
-        ChangeMembershipRequest request = ChangeMembershipRequest.newBuilder()
-                .setAddLearner(AddLearner.newBuilder()
-                        .setReplicaId(id)
-                        .setPeerAddress(replica.peer())
-                        .setClientAddress(replica.client())
-                        .setAdminAddress(replica.admin()))
-                .build();
+        if (adminGiven) {
+            checkAdmin(admin, learner.getReplicaId(), learner.getAdminAddress());
+        }
+        ChangeMembershipRequest request =
+                ChangeMembershipRequest.newBuilder().setAddLearner(learner).build();
         Insistence<ChangeMembershipResponse> insistence = new Insistence<>(change(request, "ID_TAKEN"), moments(admin));
         try {
             insistence.run(admin, group);
@@ -203,11 +208,11 @@ final class GroupReplicas {
             if (!insistence.reason.equals("UNREACHABLE")) {
                 throw e;
             }
-            Optional<Integer> who = replicaWithAdminPort(admin, replica.peer());
+            Optional<Integer> who = replicaWithAdminPort(admin, learner.getPeerAddress());
             if (who.isPresent()) {
-                throw CommandFailure.refused(replica.peer() + " is the admin port of replica " + who.get()
+                throw CommandFailure.refused(learner.getPeerAddress() + " is the admin port of replica " + who.get()
                         + ", but --peer requires the peer port. The default peer address would be "
-                        + replica.beside(-1));
+                        + defaultPeer.get());
             }
             throw e;
         }
@@ -243,7 +248,7 @@ final class GroupReplicas {
      * Removes a replica. If the replica is the leader, leadership is transferred first so that sends continue. A dry
      * run comes before that, so that a rejected removal causes no transfer.
      */
-    static void remove(AdminClient admin, Group group, int id) {
+    public static void remove(AdminClient admin, Group group, int id) {
         boolean leads = new Insistence<>(change(judgeRemoval(id), ""), moments(admin))
                 .run(admin, group)
                 .filter(judged -> judged.getLeaderId() == id)
@@ -258,7 +263,7 @@ final class GroupReplicas {
      * Fails if the replica is not a member. Ignores other obstacles to its removal, which may clear once its
      * replacement is a voter.
      */
-    static void checkMember(AdminClient admin, Group group, int id) {
+    public static void checkMember(AdminClient admin, Group group, int id) {
         ChangeMembershipRequest request = judgeRemoval(id);
         new Insistence<>(
                         new Request<>(
@@ -276,7 +281,7 @@ final class GroupReplicas {
         return ChangeMembershipRequest.newBuilder().setJudgeRemovalId(id).build();
     }
 
-    static void prioritise(AdminClient admin, Group group, int id, int priority) {
+    public static void prioritise(AdminClient admin, Group group, int id, int priority) {
         // The request is idempotent.
         insist(
                 admin,
@@ -286,12 +291,12 @@ final class GroupReplicas {
                 "");
     }
 
-    static void flush(AdminClient admin, Group group, FlushMode mode) {
+    public static void flush(AdminClient admin, Group group, FlushMode mode) {
         // The request is idempotent.
         insist(admin, group, ChangeMembershipRequest.newBuilder().setFlush(mode), "");
     }
 
-    static void transfer(AdminClient admin, Group group, int to) {
+    public static void transfer(AdminClient admin, Group group, int to) {
         TransferLeadershipRequest request =
                 TransferLeadershipRequest.newBuilder().setToId(to).build();
         Request<TransferLeadershipResponse> asked = new Request<>(
@@ -315,7 +320,7 @@ final class GroupReplicas {
      *
      * @param progress receives the reason for waiting when it changes, at most once per second
      */
-    static void promote(
+    public static void promote(
             AdminClient admin, Group group, int id, Duration wait, LongSupplier nanoClock, Consumer<String> progress) {
         ChangeMembershipRequest request =
                 ChangeMembershipRequest.newBuilder().setPromoteId(id).build();
