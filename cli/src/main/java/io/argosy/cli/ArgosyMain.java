@@ -183,11 +183,6 @@ public final class ArgosyMain extends MainOptions implements Runnable {
                 .findFirst();
     }
 
-    @Override
-    protected CommandLine another(List<String> words) {
-        return commandLineFor(words.toArray(String[]::new), Surroundings.NOTHING);
-    }
-
     public static void main(String[] args) {
         if (ServerCommand.runs(args)) {
             return;

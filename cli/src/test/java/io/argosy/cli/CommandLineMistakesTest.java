@@ -27,7 +27,10 @@ final class CommandLineMistakesTest {
                     CommonOptions.of(called.get(2).getCommandSpec()).orElseThrow();
             assertThat(options.output().isTable()).as(line).isFalse();
             assertThat(options.timeout()).as(line).isEqualTo(Duration.ofSeconds(5));
-            assertThat(options.clusterWords()).as(line).contains("--endpoints=a:1", "--tls=true");
+            assertThat(options.clusterOptions())
+                    .as(line)
+                    .containsEntry("endpoints", "a:1")
+                    .containsEntry("tls", "true");
             assertThat(root.getSubcommands()).as(line).containsOnlyKeys("topic");
         }
     }

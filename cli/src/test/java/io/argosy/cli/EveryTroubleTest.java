@@ -13,10 +13,7 @@ import io.argosy.admin.health.Limit;
 import io.argosy.admin.health.TroubleKind;
 import io.argosy.admin.health.TroubleKind.Page;
 import io.argosy.cli.connection.CommonOptions;
-import io.argosy.cli.connection.InProcess;
-import io.argosy.cli.connection.MainOptions;
 import io.argosy.console.Backend;
-import io.argosy.console.ClusterReader;
 import io.argosy.console.Console;
 import io.argosy.server.ops.HttpServers;
 import java.io.IOException;
@@ -277,8 +274,7 @@ final class EveryTroubleTest {
     @Test
     void theOverviewNamesEachTroubleAndTheMenuCountsThem() throws Exception {
         cluster.show(ALL);
-        MainOptions main =
-                MainOptions.of(ArgosyMain.commandLine().getCommandSpec()).orElseThrow();
+
         ParseResult parsed = ArgosyMain.commandLine()
                 .parseArgs(Stream.concat(Stream.of("console"), cluster.options().stream())
                         .toArray(String[]::new));
@@ -286,8 +282,7 @@ final class EveryTroubleTest {
                 .orElseThrow()
                 .access()
                 .unattended();
-        Backend commands =
-                new Backend(ClusterReader.of(access), new InProcess(main, cluster.options(), Optional.empty()));
+        Backend commands = Backend.of(access);
         try (Console console = Console.start(
                 HttpServers.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), "console"),
                 commands,

@@ -110,6 +110,10 @@ public final class AdminClient implements AutoCloseable {
         return timeout;
     }
 
+    public ClusterAccess access() {
+        return access;
+    }
+
     /** The cluster's groups as its client ports tell. */
     private ClusterDescription cluster() {
         try (ClusterClient client = access.client()) {

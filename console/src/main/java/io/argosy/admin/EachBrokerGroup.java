@@ -4,9 +4,11 @@ import com.google.protobuf.Message;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.internal.AdminCalls;
 import io.argosy.proto.v1.AdminGrpc.AdminBlockingStub;
+import io.argosy.wire.route.HandleOrigin;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.BiFunction;
@@ -232,5 +234,19 @@ public final class EachBrokerGroup {
     /** For the whole command. */
     public int exitCode() {
         return partial || !leftOut.isEmpty() ? ExitCodes.PARTIAL : ExitCodes.OK;
+    }
+
+    /** Whether the caller named the broker groups. */
+    public boolean isSelective() {
+        return !wanted.isEmpty();
+    }
+
+    /** Returns the broker group that issued a recall handle or transaction ID; for invalid text, any that can reject it. */
+    public Group issuerOf(AdminClient admin, String handle) {
+        List<Group> groups = groups(admin);
+        return groups.stream()
+                .filter(group -> HandleOrigin.ofWaiting(handle).equals(Optional.of(group.name())))
+                .findFirst()
+                .orElseGet(() -> AdminClient.any(groups));
     }
 }

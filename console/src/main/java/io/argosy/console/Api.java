@@ -4,7 +4,10 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.argosy.admin.CommandFailure;
+import io.argosy.admin.ExitCodes;
 import io.argosy.admin.QueueReading;
+import io.argosy.admin.change.Change;
+import io.argosy.admin.change.SeekGroup;
 import io.argosy.admin.format.Json;
 import io.argosy.admin.health.GroupFacts;
 import io.argosy.admin.health.GroupState;
@@ -24,6 +27,7 @@ import io.argosy.admin.query.ListDeleted;
 import io.argosy.admin.query.ListTimers;
 import io.argosy.admin.query.ListTransactions;
 import io.argosy.admin.query.Listing;
+import io.argosy.client.ArgosyException;
 import io.argosy.client.ClusterDescription;
 import io.argosy.console.Known.Group;
 import io.argosy.console.Known.Topic;
@@ -54,9 +58,6 @@ final class Api {
 
     private static final int LETTERS_SHOWN = 8;
 
-    /** What moves a consumer group. */
-    private static final Set<List<String>> MOVES = Set.of(List.of("group", "seek"), List.of("group", "skip"));
-
     /** Pages of which the watcher knows nothing. */
     private static final Set<String> ASKED = Set.of("messages", "timers", "transactions", "clients");
 
@@ -66,7 +67,7 @@ final class Api {
     private final Watcher watcher;
     private final ClusterReader reader;
     private final MessageAnswers messages;
-    private final Commands commands;
+    private final ChangeRunner changes;
     private final Jobs jobs;
     private final Lately<Listing<ListClients.Row>> clients;
     private final InstantSource clock;
@@ -86,7 +87,7 @@ final class Api {
         this.user = user;
         this.reader = reader;
         this.messages = new MessageAnswers(reader);
-        this.commands = backend.commands();
+        this.changes = backend.changes();
         this.clients = new Lately<>(reader, new ListClients(""), System::nanoTime);
         this.clock = clock;
     }
@@ -235,22 +236,17 @@ final class Api {
             // It may have access control: then this needs a user.
             return new Reply(503, error("the console has not connected to the cluster yet; retry in a moment"));
         }
-        Optional<String> refusal = Deeds.refusal(words);
-        if (refusal.isPresent()) {
-            return new Reply(403, error(refusal.get()));
+        ChangeRequest decoded;
+        try {
+            decoded = new ChangeRequest(words);
+        } catch (CommandFailure e) {
+            return new Reply(403, error(e.getMessage()));
         }
-        Optional<Commands.Answer> ended = jobs.run(user, () -> {
-            Commands.Answer answer = commands.run(words);
-            if (words.size() > 2 && MOVES.contains(words.subList(0, 2)) && !words.contains("--dry-run")) {
-                watcher.moved(words.subList(2, words.size()));
-            }
-            watcher.lookSoon();
-            return answer;
-        });
+        Optional<ChangeRunner.Answer> ended = jobs.run(user, () -> apply(decoded));
         if (ended.isEmpty()) {
             return new Reply(202, Json.object().put("running", true));
         }
-        Commands.Answer answer = ended.get();
+        ChangeRunner.Answer answer = ended.get();
         return new Reply(
                 200,
                 Json.object()
@@ -431,5 +427,22 @@ final class Api {
 
     private static String nameAndGroup(ListClients.Row row) {
         return row.client().getClientId() + " " + row.client().getGroup();
+    }
+
+    private ChangeRunner.Answer apply(ChangeRequest request) {
+        try {
+            Change change = request.change();
+            ChangeRunner.Answer answer = changes.run(change, request.brokerGroups());
+            if (change instanceof SeekGroup seek && !seek.request().getDryRun()) {
+                watcher.moved(seek.request().getGroup());
+            }
+            return answer;
+        } catch (CommandFailure e) {
+            return new ChangeRunner.Answer(e.exitCode(), "", e.getMessage());
+        } catch (ArgosyException.Refused e) {
+            return new ChangeRunner.Answer(ExitCodes.REFUSED, "", e.getMessage());
+        } finally {
+            watcher.lookSoon();
+        }
     }
 }

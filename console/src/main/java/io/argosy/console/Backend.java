@@ -1,7 +1,13 @@
 package io.argosy.console;
 
+import io.argosy.admin.ClusterAccess;
+
 /** The access of one identity, the console itself or a logged-in user, to the cluster. */
-public record Backend(ClusterReader reader, Commands commands) {
+public record Backend(ClusterReader reader, ChangeRunner changes) {
+
+    public static Backend of(ClusterAccess cluster) {
+        return new Backend(ClusterReader.of(cluster), ChangeRunner.of(cluster));
+    }
 
     /** Creates the backend of a user. The cluster checks the secret with each request. */
     @FunctionalInterface

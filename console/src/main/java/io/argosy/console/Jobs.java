@@ -45,14 +45,14 @@ final class Jobs implements AutoCloseable {
      *
      * @param user empty if the console has no logins: then there is no other user to leave slots for
      */
-    Optional<Commands.Answer> run(String user, Supplier<Commands.Answer> change) {
+    Optional<ChangeRunner.Answer> run(String user, Supplier<ChangeRunner.Answer> change) {
         synchronized (running) {
             int own = Collections.frequency(running, user);
             int free = MAX - running.size();
             if (free == 0 || (!user.isEmpty() && own >= free)) {
                 String count = free == 0 ? Integer.toString(MAX) : own + " of your";
-                return Optional.of(
-                        new Commands.Answer(1, "", count + " commands are still running; retry when one has finished"));
+                return Optional.of(new ChangeRunner.Answer(
+                        1, "", count + " commands are still running; retry when one has finished"));
             }
             running.add(user);
         }
@@ -62,7 +62,7 @@ final class Jobs implements AutoCloseable {
         } catch (TimeoutException e) {
             return Optional.empty();
         } catch (RejectedExecutionException e) {
-            return Optional.of(new Commands.Answer(1, "", "the console is stopping; the command was not run"));
+            return Optional.of(new ChangeRunner.Answer(1, "", "the console is stopping; the command was not run"));
         } catch (ExecutionException e) {
             throw new CompletionException(e.getCause());
         } catch (InterruptedException e) {
@@ -71,7 +71,7 @@ final class Jobs implements AutoCloseable {
         }
     }
 
-    private Commands.Answer runInSlot(String user, Supplier<Commands.Answer> change) {
+    private ChangeRunner.Answer runInSlot(String user, Supplier<ChangeRunner.Answer> change) {
         try {
             return change.get();
         } finally {

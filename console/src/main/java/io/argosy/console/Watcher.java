@@ -108,12 +108,10 @@ final class Watcher implements AutoCloseable {
 
     /**
      * Somebody moved one of these groups: what it passed over was not taken, and its rates begin again.
-     *
-     * @param names also others, which do not matter
      */
-    void moved(List<String> names) {
+    void moved(String group) {
         thread.execute(() -> rates.forEach((key, rate) -> {
-            if (names.stream().anyMatch(name -> key.startsWith("group " + name + " "))) {
+            if (key.startsWith("group " + group + " ")) {
                 rate.begin();
             }
         }));

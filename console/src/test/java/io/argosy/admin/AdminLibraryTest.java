@@ -25,7 +25,8 @@ final class AdminLibraryTest {
         "admin, admin admin.format",
         "admin/health, admin.health admin admin.format",
         "admin/query, admin.query admin.health admin admin.format",
-        "console, console admin.query admin.health admin admin.format"
+        "admin/change, admin.change admin.query admin.health admin admin.format",
+        "console, console admin.change admin.query admin.health admin admin.format"
     })
     void aPackageUsesOnlyThePackagesBelowItAndNeverPicocli(String directory, String allowed) throws IOException {
         Set<String> used = new TreeSet<>();

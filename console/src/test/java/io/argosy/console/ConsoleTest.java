@@ -52,7 +52,7 @@ class ConsoleTest {
     private Optional<Console> started = Optional.empty();
     private String token = "";
 
-    private Commands.Answer answer(List<String> words, boolean json) {
+    private ChangeRunner.Answer answer(List<String> words, boolean json) {
         ran.add(words);
         String out = switch (String.join(" ", words)) {
             case "dlq list" -> "{\"items\": [{\"name\": \"billing\", \"letters\": 3, \"waiting\": 2}]}";
@@ -73,8 +73,8 @@ class ConsoleTest {
             default -> json ? "{}" : "done";
         };
         return words.contains("nothing")
-                ? new Commands.Answer(4, "", "argosy: there is no such thing")
-                : new Commands.Answer(0, out, "");
+                ? new ChangeRunner.Answer(4, "", "argosy: there is no such thing")
+                : new ChangeRunner.Answer(0, out, "");
     }
 
     /** All stored at the same time, as those of a batch. */

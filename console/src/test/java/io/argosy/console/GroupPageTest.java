@@ -60,11 +60,11 @@ final class GroupPageTest {
         }
     }
 
-    private Commands.Answer answer(List<String> words, boolean json) {
+    private ChangeRunner.Answer answer(List<String> words, boolean json) {
         String groups = """
                 {"items": [{"name": "billing", "brokerGroup": "g1", "lag": %s, "lagSeconds": 90, "done": 10,
                   "inFlight": 700, "clients": %s, "topics": ["orders"]}]}
                 """.formatted(lag, clients);
-        return new Commands.Answer(0, words.equals(List.of("group", "list")) ? groups : "{}", "");
+        return new ChangeRunner.Answer(0, words.equals(List.of("group", "list")) ? groups : "{}", "");
     }
 }

@@ -12,11 +12,11 @@ import org.junit.jupiter.api.Test;
 final class JobsTest {
 
     private final Jobs jobs = new Jobs(Duration.ZERO);
-    private final CompletableFuture<Commands.Answer> end = new CompletableFuture<>();
+    private final CompletableFuture<ChangeRunner.Answer> end = new CompletableFuture<>();
 
     @AfterEach
     void stop() {
-        end.complete(new Commands.Answer(0, "", ""));
+        end.complete(new ChangeRunner.Answer(0, "", ""));
         jobs.close();
     }
 
@@ -39,7 +39,7 @@ final class JobsTest {
     void aConsoleWithoutLoginsUsesAllSlotsAndGetsThemBack() {
         assertThat(fill("")).isEqualTo(16);
 
-        Commands.Answer done = new Commands.Answer(0, "", "");
+        ChangeRunner.Answer done = new ChangeRunner.Answer(0, "", "");
         end.complete(done);
 
         await().until(() -> jobs.run("", end::join), outcome -> outcome.isEmpty() || outcome.equals(Optional.of(done)));

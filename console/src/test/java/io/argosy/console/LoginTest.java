@@ -49,7 +49,7 @@ class LoginTest {
         return ScriptedCluster.backend((words, json) -> {
             ran.add(user + ": " + String.join(" ", words));
             if (!secret.equals("right")) {
-                return new Commands.Answer(4, "", "argosy: there is no user '" + user + "' with this secret");
+                return new ChangeRunner.Answer(4, "", "argosy: there is no user '" + user + "' with this secret");
             }
             String topics = "{\"name\": \"orders\"}" + (user.isEmpty() ? ", {\"name\": \"salaries\"}" : "");
             String out = switch (String.join(" ", words)) {
@@ -60,7 +60,7 @@ class LoginTest {
                     user.isEmpty() ? "{\"items\": [{\"name\": \"payroll\", \"lag\": 7}]}" : "{\"items\": []}";
                 default -> json ? "{}" : "done";
             };
-            return new Commands.Answer(0, out, "");
+            return new ChangeRunner.Answer(0, out, "");
         });
     }
 

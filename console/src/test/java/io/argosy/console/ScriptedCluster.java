@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.ExitCodes;
+import io.argosy.admin.change.ConfigureGroup;
 import io.argosy.admin.format.Json;
 import io.argosy.admin.health.ClusterHealth;
 import io.argosy.admin.health.Samples;
@@ -43,7 +44,7 @@ import java.util.Optional;
 interface ScriptedCluster {
 
     /** @param json true for a query, false for the command behind a button */
-    Commands.Answer answer(List<String> words, boolean json);
+    ChangeRunner.Answer answer(List<String> words, boolean json);
 
     private static String command(Query<?> query) {
         if (query instanceof FindMessages find) {
@@ -77,7 +78,7 @@ interface ScriptedCluster {
             @Override
             @SuppressWarnings("unchecked") // toReport returns the result type of each query.
             public <R extends Report> Response<R> read(Query<R> query) {
-                Commands.Answer answer = ask(script, query);
+                ChangeRunner.Answer answer = ask(script, query);
                 return new Response<>(
                         (R) toReport(query, parse(answer)), answer.exitCode() == ExitCodes.OK, answer.err());
             }
@@ -87,18 +88,25 @@ interface ScriptedCluster {
                 return parse(ask(script, query));
             }
         };
-        return new Backend(reader, words -> script.answer(words, false));
+        return new Backend(
+                reader,
+                (change, brokerGroups) -> script.answer(
+                        List.of(
+                                "group",
+                                "resume",
+                                ((ConfigureGroup) change).request().getName()),
+                        false));
     }
 
-    private static Commands.Answer ask(ScriptedCluster script, Query<?> query) {
-        Commands.Answer answer = script.answer(List.of(command(query).split(" ")), true);
+    private static ChangeRunner.Answer ask(ScriptedCluster script, Query<?> query) {
+        ChangeRunner.Answer answer = script.answer(List.of(command(query).split(" ")), true);
         if (answer.exitCode() != ExitCodes.OK && answer.exitCode() != ExitCodes.PARTIAL) {
             throw new CommandFailure(answer.exitCode(), answer.err().replaceFirst("^argosy: ", ""));
         }
         return answer;
     }
 
-    private static JsonNode parse(Commands.Answer answer) {
+    private static JsonNode parse(ChangeRunner.Answer answer) {
         try {
             return Json.MAPPER.readTree(answer.out());
         } catch (JsonProcessingException e) {

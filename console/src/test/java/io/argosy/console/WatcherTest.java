@@ -28,15 +28,15 @@ class WatcherTest {
     private final ArrayNode groups = Json.MAPPER.createArrayNode();
     private final ArrayNode letters = Json.MAPPER.createArrayNode();
     private final List<String> ran = new ArrayList<>();
-    private Commands.Answer status = new Commands.Answer(0, "{}", "");
+    private ChangeRunner.Answer status = new ChangeRunner.Answer(0, "{}", "");
     private int exitCode;
-    private Commands.Answer access = new Commands.Answer(0, "{\"access\": \"off\"}", "");
+    private ChangeRunner.Answer access = new ChangeRunner.Answer(0, "{\"access\": \"off\"}", "");
     private long nowMillis = Duration.ofDays(20_000).toMillis();
 
     private final ClusterReader asking = ScriptedCluster.backend(this::answer).reader();
     private final Watcher watcher = new Watcher(asking, () -> Instant.ofEpochMilli(nowMillis), Duration.ZERO);
 
-    private Commands.Answer answer(List<String> words, boolean json) {
+    private ChangeRunner.Answer answer(List<String> words, boolean json) {
         ObjectNode out = Json.object();
         ran.add(String.join(" ", words));
         switch (String.join(" ", words)) {
@@ -50,10 +50,10 @@ class WatcherTest {
                 return access;
             }
             default -> {
-                return new Commands.Answer(0, "{}", "");
+                return new ChangeRunner.Answer(0, "{}", "");
             }
         }
-        return new Commands.Answer(
+        return new ChangeRunner.Answer(
                 exitCode, out.toString(), exitCode == 0 ? "" : "warning: broker group g2 is left out");
     }
 
@@ -85,17 +85,17 @@ class WatcherTest {
     /** The cluster comes up while the console looks at it for the first time. */
     @Test
     void nothingIsShownBeforeItIsKnownWhetherTheClusterHasAccessControl() {
-        access = new Commands.Answer(3, "", "argosy: no broker answers");
+        access = new ChangeRunner.Answer(3, "", "argosy: no broker answers");
         watcher.look();
         assertThat(watcher.known().cluster()).isEmpty();
         assertThat(watcher.known().problem()).hasValue("no broker answers");
 
-        access = new Commands.Answer(0, "{\"access\": \"on\"}", "");
+        access = new ChangeRunner.Answer(0, "{\"access\": \"on\"}", "");
         watcher.look();
         assertThat(watcher.known().cluster()).isPresent();
         assertThat(watcher.isGuarded()).isTrue();
 
-        access = new Commands.Answer(3, "", "argosy: no broker answers");
+        access = new ChangeRunner.Answer(3, "", "argosy: no broker answers");
         watcher.look();
         assertThat(watcher.known().problem()).isEmpty();
         assertThat(watcher.isGuarded()).isTrue();
@@ -256,7 +256,7 @@ class WatcherTest {
         lookAfter(0);
         long seenMillis = nowMillis;
 
-        status = new Commands.Answer(3, "", "argosy: cannot connect");
+        status = new ChangeRunner.Answer(3, "", "argosy: cannot connect");
         lookAfter(30);
 
         JsonNode overview = api().read("overview", Map.of()).body();
@@ -264,7 +264,7 @@ class WatcherTest {
         assertThat(overview.path("at").asLong()).isEqualTo(seenMillis);
         assertThat(overview.path("marks").toString()).isEqualTo("{\"cluster\":{\"count\":1,\"kind\":\"wrong\"}}");
 
-        status = new Commands.Answer(0, "{}", "");
+        status = new ChangeRunner.Answer(0, "{}", "");
         exitCode = 3; // Brokers run, and a list cannot be had.
         lookAfter(5);
         assertThat(watcher.known().troubles())
@@ -312,7 +312,7 @@ class WatcherTest {
     void pagesNameBrokerGroupsWithoutALeaderAndAskNothingWithoutABroker() {
         late(1);
         Trouble leaderless = new Trouble(TroubleKind.NO_LEADER, "g1", "no leader");
-        status = new Commands.Answer(5, "{\"troubles\": [" + leaderless.json() + "]}", "");
+        status = new ChangeRunner.Answer(5, "{\"troubles\": [" + leaderless.json() + "]}", "");
         lookAfter(0);
         assertThat(api().read("transactions", Map.of())
                         .body()
@@ -320,7 +320,7 @@ class WatcherTest {
                         .asText())
                 .isEqualTo("g1");
 
-        status = new Commands.Answer(3, "", "argosy: cannot connect");
+        status = new ChangeRunner.Answer(3, "", "argosy: cannot connect");
         lookAfter(5);
         ran.clear();
 

@@ -2,16 +2,18 @@ package io.argosy.cli.cluster;
 
 import io.argosy.admin.AdminClient;
 import io.argosy.admin.CommandFailure;
+import io.argosy.admin.change.Change;
 import io.argosy.admin.change.GroupReplicas;
+import io.argosy.admin.change.TransferLeadership;
 import io.argosy.admin.format.Json;
 import io.argosy.admin.health.SeenReplica;
+import io.argosy.cli.connection.ChangeCommand;
 import io.argosy.cli.connection.OnBrokerGroup;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.proto.v1.DescribeReplicaResponse;
 import io.argosy.proto.v1.FlushMode;
 import io.argosy.proto.v1.MemberInfo;
 import java.time.Duration;
-import java.util.Comparator;
 import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -208,7 +210,7 @@ final class MembershipCommands {
                         + " over shortly afterwards."
             },
             footer = "argosy raft transfer --to 2")
-    static final class Transfer extends OnBrokerGroup {
+    static final class Transfer extends ChangeCommand {
         @Option(
                 names = "--to",
                 paramLabel = "N",
@@ -217,33 +219,8 @@ final class MembershipCommands {
         private int to;
 
         @Override
-        protected void run(AdminClient admin, Group group) {
-            GroupReplicas.transfer(admin, group, to);
-            DescribeReplicaResponse seen = admin.describe(group);
-            common.tell(
-                    "LeadershipTransferred", Json.object().put("replicaId", seen.getLeaderId()), transferred(to, seen));
-        }
-
-        /**
-         * Describes the result of a leadership transfer.
-         *
-         * @param to the requested leader, or 0 if the command named no replica
-         */
-        static String transferred(int to, DescribeReplicaResponse seen) {
-            int taken = to == 0 || seen.getLeaderId() == 0 ? seen.getLeaderId() : to;
-            int priority =
-                    SeenReplica.member(seen, taken).map(MemberInfo::getPriority).orElse(Integer.MAX_VALUE);
-            Optional<MemberInfo> rival = seen.getMembersList().stream()
-                    .filter(member -> member.getVoter() && member.getPriority() > priority)
-                    .max(Comparator.comparingInt(MemberInfo::getPriority));
-            String text = seen.getLeaderId() == taken
-                    ? "replica " + taken + " is the leader"
-                    : "replica " + taken + " took over, but replica " + seen.getLeaderId()
-                            + " has since become the leader";
-            return text
-                    + rival.map(higher -> " (replica " + higher.getReplicaId() + " has priority " + higher.getPriority()
-                                    + " and may take over again; see 'argosy raft priority')")
-                            .orElse("");
+        protected Change change() {
+            return new TransferLeadership(to);
         }
     }
 }

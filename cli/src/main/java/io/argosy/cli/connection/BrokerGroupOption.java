@@ -17,10 +17,6 @@ public final class BrokerGroupOption {
             description = "Limit the command to these broker groups (comma-separated)")
     private List<String> names = new ArrayList<>();
 
-    public boolean isGiven() {
-        return !names.isEmpty();
-    }
-
     /**
      * Returns an executor for requests to the selected broker groups.
      *

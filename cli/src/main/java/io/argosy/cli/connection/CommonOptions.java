@@ -144,9 +144,7 @@ public final class CommonOptions extends OutputOptions implements ClusterAccess.
 
     /** Returns the cluster secret file. Empty if none is configured, or if the command runs for a console user. */
     public Optional<Path> secretFile() {
-        if (guest().isPresent()) {
-            return Optional.empty();
-        }
+
         return Optional.ofNullable(secretFile)
                 .or(() -> defaults().of("secret-file").map(Path::of));
     }
@@ -163,19 +161,14 @@ public final class CommonOptions extends OutputOptions implements ClusterAccess.
                 .or(() -> defaults().of("user-secret-file").map(Path::of));
     }
 
-    /** Returns the credential of the console user for whom the command runs, if any. */
-    private Optional<Credential> guest() {
-        return fromMain(MainOptions::credential);
-    }
-
     /** Returns the user credential for sending and receiving, and for admin requests if there is no cluster secret. */
     private Optional<Credential> credential() {
-        return guest().or(() -> user().map(name -> new Credential(name, secretOf(name))));
+        return user().map(name -> new Credential(name, secretOf(name)));
     }
 
     /** Returns whether the command has credentials for admin requests: the cluster secret or a user. */
     public boolean isOperator() {
-        return secretFile().isPresent() || guest().isPresent() || user().isPresent();
+        return secretFile().isPresent() || user().isPresent();
     }
 
     /**
@@ -234,15 +227,6 @@ public final class CommonOptions extends OutputOptions implements ClusterAccess.
         userSecretFile().ifPresent(file -> options.put("user-secret-file", file.toString()));
         options.putAll(tls.options());
         return options;
-    }
-
-    /** Returns {@link #clusterOptions} and {@code --timeout} as command-line arguments for another command. */
-    public List<String> clusterWords() {
-        Map<String, String> options = clusterOptions();
-        givenTimeout().ifPresent(given -> options.put("timeout", given.toMillis() + "ms"));
-        return options.entrySet().stream()
-                .map(option -> "--" + option.getKey() + "=" + option.getValue())
-                .toList();
     }
 
     public ClusterAccess access() {

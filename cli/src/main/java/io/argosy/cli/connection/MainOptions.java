@@ -1,12 +1,9 @@
 package io.argosy.cli.connection;
 
-import io.argosy.admin.Credential;
 import io.argosy.benchmarks.OptionDefaults;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 
@@ -14,8 +11,6 @@ import picocli.CommandLine.Option;
 public abstract class MainOptions implements OptionDefaults.Source {
 
     private final Surroundings surroundings;
-
-    private Optional<Credential> credential = Optional.empty();
 
     @Option(
             names = {"-e", "--endpoints"},
@@ -66,20 +61,4 @@ public abstract class MainOptions implements OptionDefaults.Source {
     final Optional<Path> userSecretFile() {
         return Optional.ofNullable(userSecretFile);
     }
-
-    /** Runs the command as this user, overriding the options and environment variables. */
-    final void speakAs(Credential user) {
-        credential = Optional.of(user);
-    }
-
-    /**
-     * Returns the credential of the console user, if any. It is not an option, because other processes can read command
-     * lines.
-     */
-    final Optional<Credential> credential() {
-        return credential;
-    }
-
-    /** Creates a new command line for the given arguments, without environment variables or profiles. */
-    protected abstract CommandLine another(List<String> words);
 }

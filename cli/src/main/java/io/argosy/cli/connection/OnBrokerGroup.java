@@ -3,9 +3,6 @@ package io.argosy.cli.connection;
 import io.argosy.admin.AdminClient;
 import io.argosy.admin.EachBrokerGroup;
 import io.argosy.client.ClusterDescription.Group;
-import io.argosy.wire.route.HandleOrigin;
-import java.util.List;
-import java.util.Optional;
 import picocli.CommandLine.Mixin;
 
 /**
@@ -27,17 +24,6 @@ public abstract class OnBrokerGroup extends OnCluster implements Runnable {
 
     protected Group where(AdminClient admin, EachBrokerGroup each) {
         return AdminClient.theOnly(each.groups(admin));
-    }
-
-    /**
-     * Returns the broker group that issued a recall handle or transaction ID. For an invalid handle, returns any broker
-     * group, which then reports the error.
-     */
-    protected static Group makerOf(String handle, List<Group> groups) {
-        return groups.stream()
-                .filter(group -> HandleOrigin.ofWaiting(handle).equals(Optional.of(group.name())))
-                .findFirst()
-                .orElseGet(() -> AdminClient.any(groups));
     }
 
     /** Validates the arguments before the cluster is contacted. */

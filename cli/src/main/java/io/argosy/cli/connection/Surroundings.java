@@ -8,9 +8,6 @@ import java.util.Optional;
 /** The inputs of a command other than its arguments: environment variables and profiles. */
 public record Surroundings(Map<String, String> environment, Optional<Profiles> profiles) {
 
-    /** No environment variables and no profiles, for a command that gets all its options from a calling command. */
-    public static final Surroundings NOTHING = new Surroundings(Map.of(), Optional.empty());
-
     public Surroundings {
         environment = Map.copyOf(environment);
     }

@@ -2,9 +2,8 @@ package io.argosy.cli.groups;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.argosy.admin.AdminClient;
-import io.argosy.admin.CommandFailure;
 import io.argosy.admin.EachBrokerGroup;
-import io.argosy.admin.format.ControlCharacters;
+import io.argosy.admin.change.GroupPlaces;
 import io.argosy.admin.format.Json;
 import io.argosy.admin.query.Deleted;
 import io.argosy.cli.basics.Confirmation;
@@ -55,7 +54,7 @@ final class DeleteGroupCommand extends OnEachGroup {
                 .build();
         List<Group> groups = each.groups(admin);
         if (groups.size() > 1) {
-            requireNoConsumers(admin, each, groups, name, "so nothing was deleted");
+            GroupPlaces.requireNoConsumers(admin, each, groups, name, "so nothing was deleted");
         }
         var done = each.send(admin, groups, stub -> stub.deleteGroup(request));
         long untilMillis = done.stream()
@@ -70,26 +69,5 @@ final class DeleteGroupCommand extends OnEachGroup {
                 "ConsumerGroupDeleted",
                 body,
                 "deleted consumer group " + name + Deleted.Kind.GROUP.wayBack(name, untilMillis));
-    }
-
-    /**
-     * Fails if the consumer group has connected consumers in any broker group. Each leader knows only its own
-     * consumers, so without this check some broker groups could delete the group while others reject the deletion.
-     */
-    static void requireNoConsumers(
-            AdminClient admin, EachBrokerGroup each, List<Group> groups, String name, String consequence) {
-        List<String> consumers = each
-                .look(admin, groups, where -> admin.at(where).connectedClients(name))
-                .stream()
-                .flatMap(part -> part.answer().stream())
-                .map(client -> ControlCharacters.shown(client.getClientId()))
-                .distinct()
-                .toList();
-        each.requireAll(consequence);
-        CommandFailure.refusedIf(
-                !consumers.isEmpty(),
-                "cannot delete consumer group " + name + " because its consumers are connected: "
-                        + String.join(", ", consumers)
-                        + "; stop them first. A consumer that was killed counts as connected for 2 minutes");
     }
 }

@@ -1,11 +1,9 @@
 package io.argosy.cli.groups;
 
-import io.argosy.admin.AdminClient;
-import io.argosy.admin.EachBrokerGroup;
-import io.argosy.admin.format.Json;
+import io.argosy.admin.change.Change;
+import io.argosy.admin.change.ForgetTopic;
 import io.argosy.cli.basics.Confirmation;
-import io.argosy.cli.connection.OnEachGroup;
-import io.argosy.proto.v1.ForgetTopicRequest;
+import io.argosy.cli.connection.ChangeCommand;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -21,7 +19,7 @@ import picocli.CommandLine.Parameters;
                     + " 'argosy group alter --from'."
         },
         footer = "argosy group forget billing orders --yes")
-final class ForgetTopicCommand extends OnEachGroup {
+final class ForgetTopicCommand extends ChangeCommand {
 
     @Parameters(index = "0", paramLabel = "GROUP", description = "Name of the consumer group")
     private String name = "";
@@ -33,19 +31,9 @@ final class ForgetTopicCommand extends OnEachGroup {
     private final Confirmation confirmation = new Confirmation();
 
     @Override
-    protected void checkWords() {
+    protected Change change() {
         confirmation.require(
                 common.cluster(), () -> "this deletes the offsets of consumer group " + name + " for topic " + topic);
-    }
-
-    @Override
-    protected void run(AdminClient admin, EachBrokerGroup each) {
-        ForgetTopicRequest request =
-                ForgetTopicRequest.newBuilder().setGroup(name).setTopic(topic).build();
-        var done = each.send(admin, each.groups(admin), stub -> stub.forgetTopic(request));
-        common.tell(
-                "TopicForgotten",
-                Json.object().put("name", name).put("topic", topic).put("brokerGroup", EachBrokerGroup.names(done)),
-                "deleted the offsets of consumer group " + name + " for topic " + topic);
+        return new ForgetTopic(name, topic);
     }
 }

@@ -3,6 +3,7 @@ package io.argosy.cli.groups;
 import io.argosy.admin.AdminClient;
 import io.argosy.admin.EachBrokerGroup;
 import io.argosy.admin.EachBrokerGroup.Part;
+import io.argosy.admin.change.ConfigureGroup;
 import io.argosy.admin.format.ControlCharacters;
 import io.argosy.admin.health.ConflictTroubles;
 import io.argosy.admin.query.DescribeGroup;
@@ -88,7 +89,7 @@ public final class GroupCommand extends CommandGroup {
             Set<String> notes = new LinkedHashSet<>();
             for (Part<DescribeGroupResponse> part : group.parts()) {
                 DescribeGroupResponse answer = part.answer();
-                notes.add(GroupSettingsCommands.text(answer.getSettings()));
+                notes.add(ConfigureGroup.text(answer.getSettings()));
                 if (answer.hasRemotingMode()) {
                     notes.add(GroupSettingsCommands.remotingNote(answer.getSettings()));
                 }

@@ -1,16 +1,10 @@
 package io.argosy.cli.groups;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.argosy.admin.AdminClient;
 import io.argosy.admin.CommandFailure;
-import io.argosy.admin.EachBrokerGroup;
-import io.argosy.admin.EachBrokerGroup.Part;
-import io.argosy.admin.change.GroupPlaces;
+import io.argosy.admin.change.Change;
+import io.argosy.admin.change.ConfigureGroup;
 import io.argosy.admin.format.Durations;
-import io.argosy.admin.format.Json;
-import io.argosy.admin.query.GroupSettings;
-import io.argosy.cli.connection.OnEachGroup;
-import io.argosy.client.ClusterDescription.Group;
+import io.argosy.cli.connection.ChangeCommand;
 import io.argosy.proto.v1.ConfigureGroupRequest;
 import io.argosy.proto.v1.ConfigureGroupRequest.Delays;
 import io.argosy.proto.v1.GroupSettingsInfo;
@@ -20,8 +14,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -34,11 +26,6 @@ import picocli.CommandLine.Parameters;
  */
 final class GroupSettingsCommands {
 
-    private static final Duration KEEP_FILTERS_DEFAULT = Duration.ofDays(1);
-
-    /** How long all messages must fail before the broker stops counting attempts. */
-    private static final Duration BACKOFF_AFTER = Duration.ofSeconds(30);
-
     private static final Map<String, IfAllFail> IF_ALL_FAIL = Map.of(
             "wait", IfAllFail.IF_ALL_FAIL_WAIT,
             "go-on", IfAllFail.IF_ALL_FAIL_GO_ON,
@@ -47,90 +34,17 @@ final class GroupSettingsCommands {
     private GroupSettingsCommands() {}
 
     /** The base class of commands that change the settings of one consumer group and print the result. */
-    private abstract static class Change extends OnEachGroup {
+    private abstract static class Configure extends ChangeCommand {
 
         @Parameters(paramLabel = "GROUP", description = "Name of the consumer group")
         String name = "";
-
-        private ConfigureGroupRequest request = ConfigureGroupRequest.getDefaultInstance();
 
         /** Builds the settings change from the command-line options. */
         abstract ConfigureGroupRequest.Builder request();
 
         @Override
-        protected final void checkWords() {
-            request = request().setName(name).build();
-        }
-
-        @Override
-        protected final void run(AdminClient admin, EachBrokerGroup each) {
-            List<Part<GroupSettingsInfo>> done = change(admin, each, each.groups(admin));
-            GroupSettingsInfo settings = done.get(0).answer();
-            CommandFailure.refusedIf(
-                    request.getIfAllFail() != IfAllFail.IF_ALL_FAIL_UNSPECIFIED
-                            && done.stream().anyMatch(part -> part.answer().getIfAllFail() != request.getIfAllFail()),
-                    "some brokers are too old for --if-all-fail, so they applied only the other settings;"
-                            + " upgrade those brokers");
-            CommandFailure.refusedIf(
-                    request.getAckTimeoutMillis() != 0
-                            && done.stream().anyMatch(part -> part.answer().getAckTimeoutMillis() == 0),
-                    "some brokers are too old for --ack-timeout, so they applied only the other settings;"
-                            + " upgrade those brokers");
-            each.leaveTheSilentToCopy(settings.getOwn().getChangedMillis());
-            if (request.equals(ConfigureGroupRequest.newBuilder()
-                    .setName(name)
-                    .setCreate(true)
-                    .build())) {
-                each.doWithoutTheSilent(); // There are no settings to copy, and the first consumer creates the
-                // group in an unreachable broker group.
-            }
-            if (request.hasAttempts() || request.hasDelays() || request.hasIfAllFail()) {
-                warnIfAttemptsEndBeforeBackoff(settings);
-            }
-            if (request.hasStartsAtEnd()) {
-                common.say(
-                        "note: --from has no effect on RocketMQ broadcast consumers, which use setConsumeFromWhere()");
-            }
-            ObjectNode body = GroupSettings.FIELDS.into(
-                    Json.object().put("name", name).put("brokerGroup", EachBrokerGroup.names(done)), settings);
-            common.tell("ConsumerGroup", body, "group " + name + System.lineSeparator() + text(settings));
-        }
-
-        private void warnIfAttemptsEndBeforeBackoff(GroupSettingsInfo settings) {
-            List<Long> delays = settings.getDelaysMillisList();
-            if (!GroupSettings.waits(settings) || delays.isEmpty()) {
-                return;
-            }
-            long totalMillis = IntStream.range(0, settings.getAttempts() - 1)
-                    .mapToLong(retry -> delays.get(Math.min(retry, delays.size() - 1)))
-                    .sum();
-            if (totalMillis <= BACKOFF_AFTER.toMillis()) {
-                common.say("warning: the first messages of an outage will move to the dead-letter queue. A message"
-                        + " can use up all its delivery attempts within "
-                        + Durations.format(totalMillis)
-                        + ", but the consumer group backs off only after every delivery has failed for "
-                        + Durations.format(BACKOFF_AFTER) + ". To avoid this, increase --attempts or --delays");
-            }
-        }
-
-        private List<Part<GroupSettingsInfo>> change(AdminClient admin, EachBrokerGroup each, List<Group> groups) {
-            if (groups.size() == 1) {
-                return each.change(
-                        admin,
-                        groups,
-                        where -> admin.ask(where, stub -> stub.configureGroup(request))
-                                .getSettings());
-            }
-            GroupPlaces places = GroupPlaces.of(admin, each, groups, name);
-            boolean isThere = !places.having(true).isEmpty();
-            if (request.getCreate()) {
-                CommandFailure.refusedIf(
-                        isThere,
-                        "consumer group " + name + " already exists; use 'argosy group alter' to change its settings");
-            } else if (!isThere) {
-                each.requireAll("no other broker group has consumer group " + name);
-            }
-            return places.change(admin, each, places.answering(), request);
+        protected Change change() {
+            return new ConfigureGroup(request().setName(name).build());
         }
     }
 
@@ -253,7 +167,7 @@ final class GroupSettingsCommands {
                 "argosy group create billing --attempts 5 --delays 1s,10s,1m",
                 "argosy group create alerts --from latest"
             })
-    static final class Create extends Change {
+    static final class Create extends Configure {
         @Mixin
         private final Settings settings = new Settings();
 
@@ -271,7 +185,7 @@ final class GroupSettingsCommands {
                 "Consumers pick up new retry delays within a few minutes, or when they reconnect."
             },
             footer = "argosy group alter billing --attempts 10")
-    static final class Alter extends Change {
+    static final class Alter extends Configure {
         @Mixin
         private final Settings settings = new Settings();
 
@@ -292,7 +206,7 @@ final class GroupSettingsCommands {
                 "Consumers can finish the messages that are in flight. Delivery resumes automatically."
             },
             footer = "argosy group pause billing --for 10m --reason 'database upgrade'")
-    static final class Pause extends Change {
+    static final class Pause extends Configure {
         @Option(
                 names = "--for",
                 paramLabel = "DURATION",
@@ -308,10 +222,7 @@ final class GroupSettingsCommands {
 
         @Override
         ConfigureGroupRequest.Builder request() {
-            CommandFailure.usageIf(time.isZero(), "--for must be 1ms or more");
-            return ConfigureGroupRequest.newBuilder()
-                    .setPauseMillis(time.toMillis())
-                    .setPauseReason(reason);
+            return ConfigureGroup.pause(time, reason);
         }
     }
 
@@ -320,48 +231,14 @@ final class GroupSettingsCommands {
             name = "resume",
             description = "Resumes delivery to a paused consumer group.",
             footer = "argosy group resume billing")
-    static final class Resume extends Change {
+    static final class Resume extends Configure {
         @Override
         ConfigureGroupRequest.Builder request() {
             return ConfigureGroupRequest.newBuilder().setPauseMillis(0);
         }
     }
 
-    /**
-     * Describes how long filters are kept. Empty for the default, and for older brokers, which do not report the
-     * setting.
-     */
-    private static String kept(GroupSettingsInfo settings) {
-        Duration time = Duration.ofMillis(settings.getKeepFiltersMillis());
-        return time.isZero() || time.equals(KEEP_FILTERS_DEFAULT) ? "" : ", filters kept for " + Durations.format(time);
-    }
-
-    private static String ackTimeoutLine(GroupSettingsInfo settings) {
-        Duration timeout = Duration.ofMillis(settings.getAckTimeoutMillis());
-        Duration fifo = Duration.ofMillis(settings.getFifoAckTimeoutMillis());
-        return timeout.isZero()
-                ? ""
-                : System.lineSeparator() + "acknowledgement timeout " + Durations.format(timeout)
-                        + (fifo.equals(timeout) ? "" : " (" + Durations.format(fifo) + " for FIFO topics)");
-    }
-
-    /** Formats the settings for display. */
-    static String text(GroupSettingsInfo settings) {
-        String delays = settings.getDelaysMillisList().stream()
-                .map(millis -> Durations.format(millis))
-                .collect(Collectors.joining(","));
-        String pause = GroupSettings.paused(settings)
-                .map(now -> System.lineSeparator() + "paused until " + GroupSettings.until(now)
-                        + (now.getPauseReason().isEmpty() ? "" : ": " + now.getPauseReason()))
-                .orElse("");
-        return settings.getAttempts() + " attempts, delays " + delays + ", new topics from "
-                + (settings.getStartsAtEnd() ? "latest" : "earliest") + kept(settings) + System.lineSeparator()
-                + (GroupSettings.waits(settings) ? "waits" : "keeps retrying") + " if everything fails"
-                + ackTimeoutLine(settings)
-                + pause;
-    }
-
-    /** Names the settings in {@link #text} that remoting consumers ignore. They use only attempts and delays that an operator set. */
+    /** Names the settings in {@link ConfigureGroup#text} that remoting consumers ignore. They use only attempts and delays that an operator set. */
     static String remotingNote(GroupSettingsInfo settings) {
         return "these settings do not apply to remoting consumers: "
                 + (settings.getOwn().getAttempts() == 0

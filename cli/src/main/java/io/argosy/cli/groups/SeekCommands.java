@@ -1,26 +1,13 @@
 package io.argosy.cli.groups;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.argosy.admin.AdminClient;
 import io.argosy.admin.CommandFailure;
-import io.argosy.admin.EachBrokerGroup;
-import io.argosy.admin.EachBrokerGroup.Part;
-import io.argosy.admin.change.GroupPlaces;
-import io.argosy.admin.format.Fields;
-import io.argosy.admin.format.Json;
-import io.argosy.admin.format.Look;
+import io.argosy.admin.change.Change;
+import io.argosy.admin.change.SeekGroup;
 import io.argosy.admin.format.PastTime;
-import io.argosy.admin.format.Words;
-import io.argosy.cli.connection.OnEachGroup;
-import io.argosy.cli.output.Table;
-import io.argosy.client.ClusterDescription.Group;
-import io.argosy.proto.v1.ConfigureGroupRequest;
+import io.argosy.cli.connection.ChangeCommand;
 import io.argosy.proto.v1.SeekGroupRequest;
-import io.argosy.proto.v1.SeekGroupResponse;
-import io.argosy.proto.v1.SoughtQueue;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
@@ -72,7 +59,7 @@ final class SeekCommands {
     }
 
     /** The base class of commands that reset the offsets of one consumer group in one topic. */
-    private abstract static class Move extends OnEachGroup {
+    private abstract static class Move extends ChangeCommand {
 
         @Parameters(index = "0", paramLabel = "GROUP", description = "Name of the consumer group")
         private String group = "";
@@ -83,91 +70,15 @@ final class SeekCommands {
         @Option(names = "--dry-run", description = "Show the effect without changing anything")
         private boolean dryRun;
 
-        private SeekGroupRequest request = SeekGroupRequest.getDefaultInstance();
-
         /** Builds a request with the target position from the command-line options. */
         abstract SeekGroupRequest.Builder request();
 
         @Override
-        protected final void checkWords() {
-            request =
-                    request().setGroup(group).setTopic(topic).setDryRun(dryRun).build();
-        }
-
-        @Override
-        protected final void run(AdminClient admin, EachBrokerGroup each) {
-            List<Part<SeekGroupResponse>> parts =
-                    each.change(admin, places(admin, each), where -> admin.ask(where, stub -> stub.seekGroup(request)));
-            if (parts.stream().allMatch(part -> part.answer().getConsumersUnknown())) {
-                common.say("note: the broker has not seen consumer group " + group + " read " + topic + ". If its"
-                        + " consumers are RocketMQ broadcast consumers, this command has no effect on them: edit or"
-                        + " delete their offsets.json under ~/.rocketmq_offsets instead");
-            }
-            List<Row> queues = EachBrokerGroup.rows(
-                    parts, SeekGroupResponse::getQueuesList, (queue, where) -> new Row(queue, where, parts.size() > 1));
-            long again = queues.stream().mapToLong(row -> row.queue.getAgain()).sum();
-            long skipped =
-                    queues.stream().mapToLong(row -> row.queue.getSkipped()).sum();
-            ObjectNode body = Json.object()
-                    .put("name", group)
-                    .put("topic", topic)
-                    .put("brokerGroup", EachBrokerGroup.names(parts))
-                    .put("dryRun", dryRun)
-                    .put("again", again)
-                    .put("skipped", skipped);
-            body.set("queues", FIELDS.array(queues));
-            common.show(
-                    "ConsumerGroupSought",
-                    body,
-                    () -> Words.format(
-                                    "%s: consumer group %s receives %,d messages of %s again and skips %,d unread messages%n",
-                                    dryRun ? "dry run, nothing was changed" : "done", group, again, topic, skipped)
-                            + Table.of(FIELDS, queues));
-        }
-
-        private List<Group> places(AdminClient admin, EachBrokerGroup each) {
-            List<Group> places = each.groupsWith(admin, topic);
-            if (request.hasQueueId() || request.hasOffset()) {
-                // Queue numbers and offsets are unique only within a broker group.
-                each.requireAll("may have the queue");
-                return List.of(AdminClient.theOnly(places));
-            }
-            if (admin.groups().size() > 1 && !dryRun) {
-                // Create the consumer group in the broker groups where it has not read yet, so that the reset applies
-                // there too.
-                GroupPlaces known = GroupPlaces.of(admin, each, places, group);
-                if (known.having(true).isEmpty()) {
-                    known = GroupPlaces.of(admin, each, admin.groups(), group);
-                }
-                if (!known.having(true).isEmpty()) {
-                    known.change(
-                            admin,
-                            each,
-                            known.having(false).stream()
-                                    .filter(places::contains)
-                                    .toList(),
-                            ConfigureGroupRequest.newBuilder().setName(group).build());
-                }
-            }
-            return places;
+        protected Change change() {
+            return new SeekGroup(
+                    request().setGroup(group).setTopic(topic).setDryRun(dryRun).build());
         }
     }
-
-    /**
-     * The table row of one queue.
-     *
-     * @param oneOfMany whether the topic spans several broker groups
-     */
-    private record Row(SoughtQueue queue, String brokerGroup, boolean oneOfMany) {}
-
-    private static final Fields<Row> FIELDS = new Fields<Row>()
-            .both("QUEUE", "queueId", row -> row.queue.getQueueId())
-            .both("FROM", "from", row -> row.queue.getFromOffset(), Look.PLAIN.leftOut(1))
-            .both("TO", "to", row -> row.queue.getToOffset())
-            .both("AGAIN", "again", row -> row.queue.getAgain())
-            .both("SKIPPED", "skipped", row -> row.queue.getSkipped())
-            .json("brokerGroup", Row::brokerGroup)
-            .column("BROKER GROUP", row -> row.oneOfMany ? row.brokerGroup : "", Look.SPARSE.leftOut(2));
 
     /** {@code argosy group seek}: resets a consumer group's offsets in a topic, backward or forward. */
     @Command(
@@ -213,9 +124,7 @@ final class SeekCommands {
 
         @Override
         SeekGroupRequest.Builder request() {
-            return SeekGroupRequest.newBuilder()
-                    .setTimeMillis(Math.max(0, System.currentTimeMillis() - age.toMillis()))
-                    .setAheadOnly(true);
+            return SeekGroup.skipOlderThan(age);
         }
     }
 }

@@ -1,16 +1,7 @@
 package io.argosy.cli.groups;
 
-import io.argosy.admin.AdminClient;
-import io.argosy.admin.EachBrokerGroup;
 import io.argosy.admin.query.Deleted;
 import io.argosy.cli.connection.Undelete;
-import io.argosy.client.ClusterDescription.Group;
-import io.argosy.proto.v1.AdminGrpc.AdminBlockingStub;
-import io.argosy.proto.v1.DeleteGroupRequest;
-import io.argosy.proto.v1.DescribeGroupResponse;
-import io.argosy.proto.v1.UndeleteRequest;
-import io.argosy.proto.v1.UndeleteResponse;
-import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
@@ -34,29 +25,5 @@ final class UndeleteGroupCommand extends Undelete {
     @Override
     protected String name() {
         return name;
-    }
-
-    @Override
-    protected void check(AdminClient admin, EachBrokerGroup each, List<Group> groups, String taken) {
-        DeleteGroupCommand.requireNoConsumers(admin, each, groups, taken, "so nothing was restored");
-    }
-
-    @Override
-    protected Other describe(AdminClient admin, Group where, String taken) {
-
-        DescribeGroupResponse group = admin.at(where).describeGroup(taken);
-        return new Other(0, group.getCanComeBack(), group.getGroupId(), 0, false);
-    }
-
-    @Override
-    protected Object delete(AdminClient admin, Group where, String taken) {
-        DeleteGroupRequest request =
-                DeleteGroupRequest.newBuilder().setName(taken).build();
-        return admin.ask(where, stub -> stub.deleteGroup(request));
-    }
-
-    @Override
-    protected UndeleteResponse undelete(AdminBlockingStub stub, UndeleteRequest request) {
-        return stub.undeleteGroup(request);
     }
 }

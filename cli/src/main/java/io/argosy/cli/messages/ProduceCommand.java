@@ -2,14 +2,12 @@ package io.argosy.cli.messages;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.argosy.admin.ClusterClient;
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.ExitCodes;
 import io.argosy.admin.MissingTopic;
-import io.argosy.admin.QueueReading;
-import io.argosy.admin.Reachability;
 import io.argosy.admin.Waits;
+import io.argosy.admin.change.SendMessage;
 import io.argosy.admin.format.Json;
 import io.argosy.admin.format.PastTime;
 import io.argosy.admin.format.Words;
@@ -20,7 +18,6 @@ import io.argosy.client.ArgosyException;
 import io.argosy.client.Compression;
 import io.argosy.client.Message;
 import io.argosy.client.Producer;
-import io.argosy.client.SendReceipt;
 import io.argosy.proto.v2.Code;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -283,88 +280,8 @@ public final class ProduceCommand extends OnCluster implements Callable<Integer>
     }
 
     private int sendOne(String text) {
-        try (ClusterClient client = common.client()) {
-            boolean isNew = isNewTopic(client);
-            SendReceipt receipt = send(client, text);
-            tellOfTopic(isNew);
-            ObjectNode body = Json.object()
-                    .put("messageId", receipt.messageId())
-                    .put("topic", topic)
-                    .put("brokerGroup", receipt.queue().group())
-                    .put("queueId", receipt.queue().queueId())
-                    .put("queueOffset", receipt.queueOffset());
-            receipt.recallHandle().ifPresent(handle -> body.put("recallHandle", handle));
-            common.tell("SendReceipt", body, told(receipt, QueueReading.brokerGroups(client, topic) > 1));
-        }
+        common.show(new SendMessage(message(text.getBytes(UTF_8)), compression).send(common.access(), common::say));
         return ExitCodes.OK;
-    }
-
-    /**
-     * Describes a send receipt.
-     *
-     * @param inSeveral whether the topic spans several broker groups, so that the queue number needs the broker group's
-     *     name
-     */
-    private static String told(SendReceipt receipt, boolean inSeveral) {
-        if (receipt.recallHandle().isPresent()) {
-            return "stored " + receipt.messageId() + " as a delayed message; to cancel it, run 'argosy timer recall "
-                    + receipt.recallHandle().get() + "'";
-        }
-        String queue = receipt.queue().queueId() < 0
-                ? "the queue of its message group"
-                : "queue " + receipt.queue().queueId();
-        return "stored " + receipt.messageId() + " in " + queue
-                + (inSeveral ? " of broker group " + receipt.queue().group() : "") + " at offset "
-                + receipt.queueOffset() + ", by a majority of replicas";
-    }
-
-    /**
-     * Returns whether the topic does not exist yet. The first send auto-creates it, even if the name is mistyped, so
-     * the user is told.
-     */
-    private boolean isNewTopic(ClusterClient client) {
-        try {
-            long unused = client.ask(
-                    common.timeout().dividedBy(2),
-                    asked -> QueueReading.firstOffset(asked, asked.queues(topic).get(0)));
-            return false;
-        } catch (ArgosyException e) {
-            return e.code() == MissingTopic.TOPIC_NOT_FOUND; // The send will report any other error.
-        } catch (CommandFailure noAnswer) {
-            return false; // The send will report the unreachable cluster.
-        }
-    }
-
-    private void tellOfTopic(boolean created) {
-        if (created) {
-            common.say("argosy: created topic " + topic);
-        }
-    }
-
-    private SendReceipt send(ClusterClient client, String text) {
-        try (Producer producer = producer(client)) {
-            return producer.send(message(text.getBytes(UTF_8)));
-        } catch (ArgosyException e) {
-            throw explained(e);
-        }
-    }
-
-    /**
-     * Converts a send failure into a CLI error. Busy and unknown-outcome errors suggest a missing leader, unless a
-     * leader itself rejected the send.
-     */
-    private RuntimeException explained(ArgosyException failure) {
-        if (failure instanceof ArgosyException.Refused) {
-            return MissingTopic.explain(failure, topic, common.access());
-        }
-        boolean busy = failure instanceof ArgosyException.Busy;
-        // Code 0 means that the error came from the client library, not from a broker.
-        if (busy && failure.code() != 0 && !failure.getMessage().contains("no leader")) {
-            return CommandFailure.refused(failure.getMessage());
-        }
-        return busy || failure instanceof ArgosyException.UnknownOutcome
-                ? CommandFailure.failed(failure.getMessage() + Reachability.LEADERLESS)
-                : failure;
     }
 
     private Producer producer(ClusterClient client) {
@@ -392,7 +309,7 @@ public final class ProduceCommand extends OnCluster implements Callable<Integer>
         Progress progress = new Progress("messages acknowledged", common.progress());
         try (ClusterClient client = common.client();
                 progress) {
-            isNew = isNewTopic(client);
+            isNew = SendMessage.isNewTopic(client, topic, common.timeout());
             try (Producer producer = producer(client)) {
                 // The sending thread may block on input forever, so the shutdown hook reports the progress.
                 StopHook hook = new StopHook(() -> common.say("argosy: " + sends.stop(producer)));
@@ -403,12 +320,14 @@ public final class ProduceCommand extends OnCluster implements Callable<Integer>
                 }
             }
         }
-        tellOfTopic(isNew && sends.acknowledged() > 0);
+        if (isNew && sends.acknowledged() > 0) {
+            common.say("argosy: created topic " + topic);
+        }
         if (sends.isStopped()) {
             return ExitCodes.PARTIAL;
         }
         if (sends.acknowledged() == 0 && sends.firstFailure().isPresent()) {
-            throw explained(sends.firstFailure().get());
+            throw SendMessage.explained(sends.firstFailure().get(), topic, common.access());
         }
         sends.report(common.output(), topic, progress);
         sends.problem().ifPresent(problem -> common.say("argosy: " + problem));
@@ -429,7 +348,7 @@ public final class ProduceCommand extends OnCluster implements Callable<Integer>
                     progress.add(1);
                 } catch (CommandFailure | ArgosyException.Refused e) {
                     if (e instanceof ArgosyException.Refused topicRefused && isOfTopic(topicRefused)) {
-                        throw explained(topicRefused);
+                        throw SendMessage.explained(topicRefused, topic, common.access());
                     }
                     if (source.file == null) {
                         throw e;

@@ -3,15 +3,14 @@ package io.argosy.cli.messages;
 import io.argosy.admin.AdminClient;
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.EachBrokerGroup;
-import io.argosy.admin.format.Json;
+import io.argosy.admin.change.Change;
+import io.argosy.admin.change.RecallTimer;
 import io.argosy.admin.query.CountTimers;
 import io.argosy.admin.query.ListTimers;
 import io.argosy.cli.basics.CommandGroup;
-import io.argosy.cli.connection.OnBrokerGroup;
+import io.argosy.cli.connection.ChangeCommand;
 import io.argosy.cli.connection.OnEachGroup;
 import io.argosy.cli.output.Table;
-import io.argosy.client.ClusterDescription.Group;
-import io.argosy.proto.v1.RecallTimerRequest;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -105,23 +104,15 @@ public final class TimerCommand extends CommandGroup {
             name = "recall",
             description = "Recalls (cancels) a delayed message. Exits with code 4 if the message is already due.",
             footer = "argosy timer recall HANDLE")
-    static final class Recall extends OnBrokerGroup {
+    static final class Recall extends ChangeCommand {
         @Parameters(
                 paramLabel = "HANDLE",
                 description = "Recall handle, from the send receipt or from 'argosy timer list'")
         private String handle = "";
 
         @Override
-        protected Group where(AdminClient admin, EachBrokerGroup each) {
-            return makerOf(handle, each.groups(admin));
-        }
-
-        @Override
-        protected void run(AdminClient admin, Group where) {
-            RecallTimerRequest request =
-                    RecallTimerRequest.newBuilder().setRecallHandle(handle).build();
-            String id = admin.ask(where, stub -> stub.recallTimer(request)).getMessageId();
-            common.tell("TimerRecalled", Json.object().put("messageId", id), "recalled message " + id);
+        protected Change change() {
+            return new RecallTimer(handle);
         }
     }
 }

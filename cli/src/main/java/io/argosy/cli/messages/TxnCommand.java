@@ -3,13 +3,12 @@ package io.argosy.cli.messages;
 import io.argosy.admin.AdminClient;
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.EachBrokerGroup;
-import io.argosy.admin.format.Json;
+import io.argosy.admin.change.Change;
+import io.argosy.admin.change.EndTransaction;
 import io.argosy.admin.query.ListTransactions;
 import io.argosy.cli.basics.CommandGroup;
-import io.argosy.cli.connection.OnBrokerGroup;
+import io.argosy.cli.connection.ChangeCommand;
 import io.argosy.cli.connection.OnEachGroup;
-import io.argosy.client.ClusterDescription.Group;
-import io.argosy.proto.v1.FinishTransactionRequest;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -57,27 +56,15 @@ public final class TxnCommand extends CommandGroup {
     }
 
     /** The base class of the commit and rollback commands. */
-    abstract static class End extends OnBrokerGroup {
+    abstract static class End extends ChangeCommand {
         @Parameters(paramLabel = "TRANSACTION", description = "Transaction ID, as shown by 'argosy txn list'")
         private String id = "";
 
         abstract boolean commits();
 
         @Override
-        protected Group where(AdminClient admin, EachBrokerGroup each) {
-            return makerOf(id, each.groups(admin));
-        }
-
-        @Override
-        protected void run(AdminClient admin, Group where) {
-            FinishTransactionRequest request = FinishTransactionRequest.newBuilder()
-                    .setTransactionId(id)
-                    .setCommit(commits())
-                    .build();
-            admin.ask(where, stub -> stub.finishTransaction(request));
-            String state = commits() ? "committed" : "rolled back";
-            common.tell(
-                    "TransactionEnded", Json.object().put("transactionId", id).put("state", state), state + " " + id);
+        protected Change change() {
+            return new EndTransaction(id, commits());
         }
     }
 

@@ -1,6 +1,7 @@
 package io.argosy.cli.output;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.argosy.admin.change.ChangeResult;
 import io.argosy.admin.query.Report;
 import java.io.PrintWriter;
 import java.util.Optional;
@@ -94,6 +95,12 @@ public class OutputOptions {
     public final void say(String text) {
         command.commandLine().getErr().println(text);
         command.commandLine().getErr().flush();
+    }
+
+    /** Prints the result of a change, and then its notes. */
+    public final void show(ChangeResult result) {
+        show(result, () -> result.text(Table.width()));
+        result.notes().forEach(this::say);
     }
 
     public final void show(Report report, Supplier<String> forPeople) {

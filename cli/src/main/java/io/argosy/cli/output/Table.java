@@ -18,9 +18,10 @@ public final class Table {
     }
 
     static String of(List<Heading> headings, List<List<String>> rows) {
-        return TextTable.of(
-                headings,
-                rows,
-                new UsageMessageSpec().width(UNLIMITED).autoWidth(true).width());
+        return TextTable.of(headings, rows, width());
+    }
+
+    static int width() {
+        return new UsageMessageSpec().width(UNLIMITED).autoWidth(true).width();
     }
 }

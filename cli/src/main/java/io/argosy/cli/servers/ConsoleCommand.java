@@ -4,22 +4,16 @@ import io.argosy.admin.ClusterAccess;
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.Credential;
 import io.argosy.cli.basics.StopHook;
-import io.argosy.cli.connection.InProcess;
-import io.argosy.cli.connection.MainOptions;
 import io.argosy.cli.connection.OnCluster;
 import io.argosy.console.Backend;
-import io.argosy.console.ClusterReader;
 import io.argosy.console.Console;
 import io.argosy.server.ops.HttpServers;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.security.SecureRandom;
 import java.time.InstantSource;
-import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 
 /** {@code argosy console}: runs the web console until it is stopped. */
@@ -54,7 +48,7 @@ public final class ConsoleCommand extends OnCluster implements Runnable {
                 common.secretFile().isEmpty(),
                 "the console needs the cluster secret: pass --secret-file or set ARGOSY_SECRET_FILE");
         CountDownLatch stopped = new CountDownLatch(1);
-        Console console = start(common.command(), host, port, common.access(), common.clusterWords());
+        Console console = start(host, port, common.access());
         StopHook hook = new StopHook(() -> {
             console.close();
             stopped.countDown();
@@ -69,24 +63,13 @@ public final class ConsoleCommand extends OnCluster implements Runnable {
         }
     }
 
-    /**
-     * Starts the web console.
-     *
-     * @param command the command that hosts the console
-     * @param cluster {@code access} as command-line options, for the commands that the console's buttons run
-     */
-    static Console start(CommandSpec command, String host, int port, ClusterAccess access, List<String> cluster) {
-        MainOptions main = MainOptions.of(command).orElseThrow();
+    static Console start(String host, int port, ClusterAccess access) {
+
         try {
             return Console.start(
                     HttpServers.bind(new InetSocketAddress(host, port), "console"),
-                    new Backend(ClusterReader.of(access.unattended()), new InProcess(main, cluster, Optional.empty())),
-                    (name, secret) -> {
-                        Credential user = new Credential(name, secret);
-                        return new Backend(
-                                ClusterReader.of(access.unattended().as(user)),
-                                new InProcess(main, cluster, Optional.of(user)));
-                    },
+                    Backend.of(access.unattended()),
+                    (name, secret) -> Backend.of(access.unattended().as(new Credential(name, secret))),
                     InstantSource.system(),
                     new SecureRandom());
         } catch (IOException | IllegalArgumentException e) {

@@ -189,9 +189,8 @@ public final class DevCommand implements Runnable {
                 for (String scripts : List.of("scripts", "bin")) {
                     Path script = folder.resolve(scripts).resolve("argosy");
                     if (Files.isExecutable(script) && Files.isRegularFile(script)) {
-                        return script
-                                .toString(); // An absolute path, because another terminal may have another working
-                                             // directory.
+                        return script.toString(); // An absolute path, because another terminal may have another working
+                        // directory.
                     }
                 }
             }
@@ -266,10 +265,10 @@ public final class DevCommand implements Runnable {
 
     /** Starts the web console on its usual port, or on a free port if that port is in use. */
     private Console console(DevCluster cluster, DevPorts ports) {
-        List<String> where = List.of("--endpoints=" + cluster.endpoints(), "--secret-file=" + cluster.secretFile());
+
         int port = basePort == null ? ConsoleCommand.PORT_DEFAULT : ports.console();
         ClusterAccess access = ClusterAccess.local(cluster.endpoints(), cluster.secretFile());
-        return ConsoleCommand.start(spec, host, DevPorts.isFree(port) ? port : 0, access, where);
+        return ConsoleCommand.start(host, DevPorts.isFree(port) ? port : 0, access);
     }
 
     /** A shell command that points other commands at the cluster. */

@@ -1,31 +1,12 @@
 package io.argosy.cli.topics;
 
-import io.argosy.admin.AdminClient;
-import io.argosy.admin.CommandFailure;
-import io.argosy.admin.EachBrokerGroup;
-import io.argosy.admin.EachBrokerGroup.Part;
-import io.argosy.admin.format.Durations;
-import io.argosy.admin.format.Words;
-import io.argosy.admin.query.Deleted;
-import io.argosy.admin.query.ListTopics;
-import io.argosy.admin.query.TopicPlaces;
-import io.argosy.cli.connection.OnEachGroup;
-import io.argosy.cli.output.Table;
-import io.argosy.client.ClusterDescription.Group;
-import io.argosy.client.internal.TopicChange;
+import io.argosy.admin.change.AlterTopic;
+import io.argosy.admin.change.Change;
+import io.argosy.cli.connection.ChangeCommand;
 import io.argosy.proto.v1.AlterTopicRequest;
-import io.argosy.proto.v1.AlterTopicResponse;
-import io.argosy.proto.v1.TopicInfo;
 import io.argosy.proto.v1.TopicPermission;
 import io.argosy.proto.v1.TopicType;
-import io.argosy.wire.name.ShownName;
 import java.time.Duration;
-import java.util.Comparator;
-import java.util.LinkedHashMap;
-import java.util.List;
-import java.util.Map;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -41,7 +22,7 @@ import picocli.CommandLine.Parameters;
                     + " start using them within 30 seconds."
         },
         footer = {"argosy topic alter orders --retention 7d", "argosy topic alter orders --queues +4"})
-final class AlterTopicCommand extends OnEachGroup {
+final class AlterTopicCommand extends ChangeCommand {
 
     @Parameters(paramLabel = "TOPIC", description = "Name of the topic")
     private String name = "";
@@ -86,97 +67,12 @@ final class AlterTopicCommand extends OnEachGroup {
     @Mixin
     private final WhenFullOption whenFull = new WhenFullOption();
 
-    private final AlterTopicRequest.Builder request = AlterTopicRequest.newBuilder();
-
     @Override
-    protected void checkWords() {
-        CommandFailure.usageIf(
-                !queues.isEmpty() && !queues.matches("\\+?[1-9]\\d{0,5}"),
-                "--queues must be a number, or +N to add N queues, but was " + queues);
-        request.setWhenFull(whenFull.wanted())
-                .setQueueCount(queues.isEmpty() ? 0 : Integer.parseInt(queues))
+    protected Change change() {
+        var settings = AlterTopicRequest.newBuilder()
+                .setWhenFull(whenFull.wanted())
                 .setType(type)
                 .setPermission(permission);
-        if (retention != null) {
-            CommandFailure.usageIf(retention.isZero(), "--retention must be 1m or more");
-            request.setRetentionMillis(retention.toMillis());
-        }
-        CommandFailure.usageIf(
-                request.build().equals(AlterTopicRequest.getDefaultInstance()),
-                "nothing to change: specify --retention, --when-full, --queues, --type or --permission");
-        CommandFailure.usageIf(atOnce && retention == null, "--at-once requires --retention");
-        request.setName(name).setAtOnce(atOnce);
-    }
-
-    @Override
-    protected void run(AdminClient admin, EachBrokerGroup each) {
-        List<Group> groups = each.groups(admin);
-        Map<Group, AlterTopicRequest> requests = groups.size() == 1 && !queues.startsWith("+")
-                ? Map.of(groups.get(0), request.build())
-                : requests(
-                        places(admin, each, groups),
-                        request.build(),
-                        queues.startsWith("+"),
-                        System.currentTimeMillis());
-        List<Part<AlterTopicResponse>> answers = each.change(
-                admin,
-                List.copyOf(requests.keySet()),
-                where -> admin.ask(where, stub -> stub.alterTopic(requests.get(where))));
-        TopicPlaces after = TopicPlaces.of(answers, AlterTopicResponse::getTopic);
-        if (TopicChange.isCopied(request.build())) {
-            each.leaveTheSilentToCopy(after.newest().getChangedMillis());
-        }
-        common.show("Topic", after.json(), () -> Table.of(ListTopics.FIELDS, after.rows()));
-        if (retention != null) {
-            sayWhatGoesLater(answers.stream().map(Part::answer).toList());
-        }
-    }
-
-    private void sayWhatGoesLater(List<AlterTopicResponse> answers) {
-        long tooOld =
-                answers.stream().mapToLong(AlterTopicResponse::getTooOldThen).sum();
-        answers.stream()
-                .map(AlterTopicResponse::getTopic)
-                .filter(topic -> topic.getOldRetentionUntilMillis() != 0)
-                .min(Comparator.comparingLong(TopicInfo::getOldRetentionUntilMillis))
-                .ifPresent(topic -> common.say(Words.format(
-                        "note: the retention period of topic %s becomes %s at %s. Messages that will then be deleted: %,d;"
-                                + " to keep them, run 'argosy topic alter --retention %s %s'",
-                        name,
-                        Durations.format(topic.getRetentionMillis()),
-                        Deleted.time(topic.getOldRetentionUntilMillis()),
-                        tooOld,
-                        Durations.format(topic.getOldRetentionMillis()),
-                        ShownName.last(name))));
-    }
-
-    private TopicPlaces places(AdminClient admin, EachBrokerGroup each, List<Group> groups) {
-        List<Part<TopicInfo>> places = each.look(
-                admin,
-                groups,
-                where -> admin.at(where).describeTopic(name, false).getTopic());
-        if (!TopicChange.isCopied(request.build())) {
-            each.requireAll("may have queues of topic " + name + ", so nothing was changed");
-        }
-        return new TopicPlaces(places);
-    }
-
-    /**
-     * Splits the change into one request for each broker group that hosts the topic.
-     *
-     * @param more whether the queue count is added to the current count instead of replacing it
-     */
-    static Map<Group, AlterTopicRequest> requests(
-            TopicPlaces topic, AlterTopicRequest change, boolean more, long nowMillis) {
-        SortedMap<String, TopicInfo> places = new TreeMap<>();
-        topic.parts().forEach(place -> places.put(place.group().name(), place.answer()));
-        int queues = change.getQueueCount() + (more ? topic.queues() : 0);
-        TopicChange whole =
-                new TopicChange(change.toBuilder().setQueueCount(queues).build(), places);
-        CommandFailure.refusedIf(whole.problem());
-        Map<String, AlterTopicRequest> byName = whole.requests(nowMillis);
-        Map<Group, AlterTopicRequest> requests = new LinkedHashMap<>();
-        topic.groups().forEach(group -> requests.put(group, byName.get(group.name())));
-        return requests;
+        return AlterTopic.of(name, settings, queues, retention, atOnce);
     }
 }

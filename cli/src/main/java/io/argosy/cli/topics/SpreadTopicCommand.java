@@ -4,6 +4,7 @@ import io.argosy.admin.AdminClient;
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.EachBrokerGroup;
 import io.argosy.admin.EachBrokerGroup.Part;
+import io.argosy.admin.change.CreateTopic;
 import io.argosy.admin.change.NewTopic;
 import io.argosy.admin.query.ListTopics;
 import io.argosy.admin.query.ListTopics.Row;
@@ -64,7 +65,7 @@ final class SpreadTopicCommand extends OnEachGroup {
                 admin.groups(),
                 where -> all
                         ? admin.at(where).topics()
-                        : TopicCommand.find(admin, where, name).stream().toList());
+                        : CreateTopic.find(admin, where, name).stream().toList());
         Map<String, List<Part<TopicInfo>>> topics = new TreeMap<>();
         lists.forEach(list -> list.answer()
                 .forEach(topic -> topics.computeIfAbsent(topic.getName(), first -> new ArrayList<>())

@@ -1,16 +1,7 @@
 package io.argosy.cli.topics;
 
-import io.argosy.admin.AdminClient;
 import io.argosy.admin.query.Deleted;
 import io.argosy.cli.connection.Undelete;
-import io.argosy.client.ClusterDescription.Group;
-import io.argosy.client.internal.BrokerGroupAdmin;
-import io.argosy.proto.v1.AdminGrpc.AdminBlockingStub;
-import io.argosy.proto.v1.DeleteTopicRequest;
-import io.argosy.proto.v1.DescribeTopicResponse;
-import io.argosy.proto.v1.TopicType;
-import io.argosy.proto.v1.UndeleteRequest;
-import io.argosy.proto.v1.UndeleteResponse;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
@@ -35,28 +26,5 @@ final class UndeleteTopicCommand extends Undelete {
     @Override
     protected String name() {
         return name;
-    }
-
-    @Override
-    protected Other describe(AdminClient admin, Group where, String taken) {
-        DescribeTopicResponse topic = admin.at(where).describeTopic(taken, false);
-        return new Other(
-                BrokerGroupAdmin.messages(topic),
-                topic.getCanComeBack(),
-                topic.getTopic().getTopicId(),
-                topic.getTopic().getChangedMillis(),
-                topic.getTopic().getType() == TopicType.TOPIC_TYPE_FIFO);
-    }
-
-    @Override
-    protected Object delete(AdminClient admin, Group where, String taken) {
-        DeleteTopicRequest request =
-                DeleteTopicRequest.newBuilder().setName(taken).build();
-        return admin.ask(where, stub -> stub.deleteTopic(request));
-    }
-
-    @Override
-    protected UndeleteResponse undelete(AdminBlockingStub stub, UndeleteRequest request) {
-        return stub.undeleteTopic(request);
     }
 }

@@ -1,9 +1,6 @@
 package io.argosy.cli.topics;
 
-import io.argosy.admin.CommandFailure;
-import io.argosy.proto.v1.TopicInfo;
 import io.argosy.proto.v1.WhenFull;
-import io.argosy.wire.name.ShownName;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.ITypeConverter;
@@ -32,16 +29,6 @@ final class WhenFullOption {
     /** Returns the selected policy, or UNSPECIFIED if the option was omitted. */
     WhenFull wanted() {
         return wanted;
-    }
-
-    /** Fails if the broker ignored the option. Older brokers create the topic without it. */
-    void check(TopicInfo topic) {
-        if (wanted == WhenFull.WHEN_FULL_REFUSE && topic.getWhenFull() != wanted) {
-            throw CommandFailure.refused("topic " + topic.getName()
-                    + " was created, but --when-full was ignored because the brokers run an older version. When"
-                    + " the log is full, the topic deletes its oldest messages. Upgrade the brokers, then run"
-                    + " 'argosy topic alter --when-full refuse " + ShownName.last(topic.getName()) + "'");
-        }
     }
 
     /** The shell completion candidates for {@code --when-full}. */

@@ -2,6 +2,7 @@ package io.argosy.cli.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.argosy.admin.change.TransferLeadership;
 import io.argosy.proto.v1.DescribeReplicaResponse;
 import io.argosy.proto.v1.MemberInfo;
 import io.argosy.proto.v1.PeerProgress;
@@ -27,7 +28,7 @@ final class OperatorTextsTest {
     }
 
     private static String transferred(int to, int leader) {
-        return MembershipCommands.Transfer.transferred(
+        return TransferLeadership.transferred(
                 to, GROUP.toBuilder().setLeaderId(leader).build());
     }
 

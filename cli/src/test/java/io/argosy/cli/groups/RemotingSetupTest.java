@@ -351,6 +351,6 @@ final class RemotingSetupTest {
         Outer outer = new Outer();
         new CommandLine(outer).parseArgs("-e", cluster.endpoints(), "--timeout", "60s");
 
-        assertThat(outer.common.clusterWords()).contains("--timeout=60000ms");
+        assertThat(outer.common.access().unattended().timeout()).hasSeconds(60);
     }
 }

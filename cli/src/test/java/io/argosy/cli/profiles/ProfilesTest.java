@@ -9,8 +9,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.argosy.benchmarks.OptionDefaults;
 import io.argosy.cli.ArgosyMain;
 import io.argosy.cli.Run;
-import io.argosy.cli.connection.InProcess;
-import io.argosy.cli.connection.MainOptions;
 import io.argosy.cli.connection.Profile;
 import io.argosy.cli.connection.Profiles;
 import io.argosy.cli.connection.Surroundings;
@@ -136,19 +134,14 @@ final class ProfilesTest {
     }
 
     @Test
-    void measurementsGetTheProfileAndCommandsOfTheConsoleOrOfTestsDoNot() throws IOException {
+    void measurementsGetTheProfileAndCommandsOfTestsDoNot() throws IOException {
         choose("prod", "endpoints: prod:1\n");
         environment.put("ARGOSY_USER", "anna");
         CommandLine line = ArgosyMain.commandLineFor(new String[] {"bench"}, around());
-        MainOptions main = MainOptions.of(line.getCommandSpec()).orElseThrow();
 
         assertThat(OptionDefaults.ofCommand(line.getCommandSpec()).of("endpoints"))
                 .contains("prod:1");
-        assertThat(new InProcess(main, List.of("--tls=true"), Optional.empty())
-                        .run(List.of("profile", "show"))
-                        .out())
-                .contains(DEFAULT, "tls")
-                .doesNotContain("prod", "anna");
+
         assertThat(Run.of("profile", "list").err()).contains("no directory for profiles");
     }
 

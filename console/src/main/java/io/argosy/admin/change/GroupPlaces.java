@@ -4,6 +4,7 @@ import io.argosy.admin.AdminClient;
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.EachBrokerGroup;
 import io.argosy.admin.EachBrokerGroup.Part;
+import io.argosy.admin.format.ControlCharacters;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.internal.NewestSettings;
 import io.argosy.proto.v1.ConfigureGroupRequest;
@@ -70,5 +71,26 @@ public final class GroupPlaces {
                 groups,
                 where -> admin.ask(where, stub -> stub.configureGroup(request(where, change, nowMillis)))
                         .getSettings());
+    }
+
+    /**
+     * Fails if the consumer group has connected consumers in any broker group. Each leader knows only its own
+     * consumers, so without this check some broker groups could delete the group while others reject the deletion.
+     */
+    public static void requireNoConsumers(
+            AdminClient admin, EachBrokerGroup each, List<Group> groups, String name, String consequence) {
+        List<String> consumers = each
+                .look(admin, groups, where -> admin.at(where).connectedClients(name))
+                .stream()
+                .flatMap(part -> part.answer().stream())
+                .map(client -> ControlCharacters.shown(client.getClientId()))
+                .distinct()
+                .toList();
+        each.requireAll(consequence);
+        CommandFailure.refusedIf(
+                !consumers.isEmpty(),
+                "cannot delete consumer group " + name + " because its consumers are connected: "
+                        + String.join(", ", consumers)
+                        + "; stop them first. A consumer that was killed counts as connected for 2 minutes");
     }
 }

@@ -3,6 +3,7 @@ package io.argosy.admin.query;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.argosy.admin.format.Fields;
 import io.argosy.admin.format.Json;
+import io.argosy.admin.format.TextTable;
 import java.util.List;
 
 /** A list of items of one kind, with their table columns and JSON fields. */
@@ -16,6 +17,11 @@ public record Listing<T>(String itemKind, List<T> items, Fields<T> fields) imple
     @Override
     public ObjectNode json() {
         return Json.object().set("items", fields.array(items));
+    }
+
+    /** Formats the items as a table that is at most {@code width} characters wide. */
+    public String table(int width) {
+        return TextTable.of(fields.headings(), fields.cells(items), width);
     }
 
     public ObjectNode json(T item) {

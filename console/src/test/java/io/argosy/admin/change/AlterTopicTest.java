@@ -1,4 +1,4 @@
-package io.argosy.cli.topics;
+package io.argosy.admin.change;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-class AlterTopicCommandTest {
+class AlterTopicTest {
     private static Part<TopicInfo> place(String group, int queues, long retentionMillis, long changedMillis) {
         return new Part<>(
                 new Group(group, "", 1, Optional.of(1), List.of()),
@@ -31,7 +31,7 @@ class AlterTopicCommandTest {
                 .setQueueCount(12)
                 .build();
 
-        assertThat(AlterTopicCommand.requests(topic, change, false, 10).values())
+        assertThat(AlterTopic.requests(topic, change, false, 10).values())
                 .containsExactly(
                         change.toBuilder().setQueueCount(8).setChangedMillis(51).build(),
                         change.toBuilder()

@@ -1,0 +1,130 @@
+package io.argosy.admin.change;
+
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.EachBrokerGroup;
+import io.argosy.admin.EachBrokerGroup.Part;
+import io.argosy.admin.format.Durations;
+import io.argosy.admin.format.Words;
+import io.argosy.admin.query.Deleted;
+import io.argosy.admin.query.TopicPlaces;
+import io.argosy.client.ClusterDescription.Group;
+import io.argosy.client.internal.TopicChange;
+import io.argosy.proto.v1.AlterTopicRequest;
+import io.argosy.proto.v1.AlterTopicResponse;
+import io.argosy.proto.v1.TopicInfo;
+import io.argosy.wire.name.ShownName;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Changes the settings of a topic in all broker groups that host it.
+ *
+ * @param addsQueues whether the queue count of the request is added to the current count
+ */
+public record AlterTopic(AlterTopicRequest request, boolean addsQueues) implements Change {
+
+    /**
+     * Validates the options.
+     *
+     * @param request the other settings to change
+     * @param queues the new total, {@code +N} to add queues, or empty to keep the count
+     */
+    public static AlterTopic of(
+            String name,
+            AlterTopicRequest.Builder request,
+            String queues,
+            @Nullable Duration retention,
+            boolean atOnce) {
+        CommandFailure.usageIf(
+                !queues.isEmpty() && !queues.matches("\\+?[1-9]\\d{0,5}"),
+                "--queues must be a number, or +N to add N queues, but was " + queues);
+        request.setQueueCount(queues.isEmpty() ? 0 : Integer.parseInt(queues));
+        if (retention != null) {
+            CommandFailure.usageIf(retention.isZero(), "--retention must be 1m or more");
+            request.setRetentionMillis(retention.toMillis());
+        }
+        CommandFailure.usageIf(
+                request.build().equals(AlterTopicRequest.getDefaultInstance()),
+                "nothing to change: specify --retention, --when-full, --queues, --type or --permission");
+        CommandFailure.usageIf(atOnce && retention == null, "--at-once requires --retention");
+        return new AlterTopic(request.setName(name).setAtOnce(atOnce).build(), queues.startsWith("+"));
+    }
+
+    @Override
+    public ChangeResult apply(AdminClient admin, EachBrokerGroup each) {
+        List<Group> groups = each.groups(admin);
+        Map<Group, AlterTopicRequest> requests = groups.size() == 1 && !addsQueues
+                ? Map.of(groups.get(0), request)
+                : requests(places(admin, each, groups), request, addsQueues, System.currentTimeMillis());
+        List<Part<AlterTopicResponse>> answers = each.change(
+                admin,
+                List.copyOf(requests.keySet()),
+                where -> admin.ask(where, stub -> stub.alterTopic(requests.get(where))));
+        TopicPlaces after = TopicPlaces.of(answers, AlterTopicResponse::getTopic);
+        if (TopicChange.isCopied(request)) {
+            each.leaveTheSilentToCopy(after.newest().getChangedMillis());
+        }
+        return ChangeResult.of(
+                after,
+                request.getRetentionMillis() == 0
+                        ? List.of()
+                        : retentionNote(answers.stream().map(Part::answer).toList()));
+    }
+
+    private List<String> retentionNote(List<AlterTopicResponse> answers) {
+        long tooOld =
+                answers.stream().mapToLong(AlterTopicResponse::getTooOldThen).sum();
+        return answers.stream()
+                .map(AlterTopicResponse::getTopic)
+                .filter(topic -> topic.getOldRetentionUntilMillis() != 0)
+                .min(Comparator.comparingLong(TopicInfo::getOldRetentionUntilMillis))
+                .map(topic -> Words.format(
+                        "note: the retention period of topic %s becomes %s at %s. Messages that will then be deleted: %,d;"
+                                + " to keep them, run 'argosy topic alter --retention %s %s'",
+                        request.getName(),
+                        Durations.format(topic.getRetentionMillis()),
+                        Deleted.time(topic.getOldRetentionUntilMillis()),
+                        tooOld,
+                        Durations.format(topic.getOldRetentionMillis()),
+                        ShownName.last(request.getName())))
+                .stream()
+                .toList();
+    }
+
+    private TopicPlaces places(AdminClient admin, EachBrokerGroup each, List<Group> groups) {
+        List<Part<TopicInfo>> places = each.look(
+                admin,
+                groups,
+                where -> admin.at(where).describeTopic(request.getName(), false).getTopic());
+        if (!TopicChange.isCopied(request)) {
+            each.requireAll("may have queues of topic " + request.getName() + ", so nothing was changed");
+        }
+        return new TopicPlaces(places);
+    }
+
+    /**
+     * Splits the change into one request for each broker group that hosts the topic.
+     *
+     * @param more whether the queue count is added to the current count instead of replacing it
+     */
+    static Map<Group, AlterTopicRequest> requests(
+            TopicPlaces topic, AlterTopicRequest change, boolean more, long nowMillis) {
+        SortedMap<String, TopicInfo> places = new TreeMap<>();
+        topic.parts().forEach(place -> places.put(place.group().name(), place.answer()));
+        int queues = change.getQueueCount() + (more ? topic.queues() : 0);
+        TopicChange whole =
+                new TopicChange(change.toBuilder().setQueueCount(queues).build(), places);
+        CommandFailure.refusedIf(whole.problem());
+        Map<String, AlterTopicRequest> byName = whole.requests(nowMillis);
+        Map<Group, AlterTopicRequest> requests = new LinkedHashMap<>();
+        topic.groups().forEach(group -> requests.put(group, byName.get(group.name())));
+        return requests;
+    }
+}

@@ -1,0 +1,39 @@
+package io.argosy.admin.change;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.argosy.admin.query.ListTopics;
+import io.argosy.admin.query.Listing;
+import io.argosy.admin.query.Report;
+import io.argosy.admin.query.TopicPlaces;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The result of a {@link Change}.
+ *
+ * @param summary the text for the operator; empty if the table says everything
+ * @param table the rows to show below the summary
+ * @param notes the notes and warnings to show after the result
+ */
+public record ChangeResult(String kind, ObjectNode json, String summary, Optional<Listing<?>> table, List<String> notes)
+        implements Report {
+
+    ChangeResult(String kind, ObjectNode json, String summary) {
+        this(kind, json, summary, List.of());
+    }
+
+    ChangeResult(String kind, ObjectNode json, String summary, List<String> notes) {
+        this(kind, json, summary, Optional.empty(), notes);
+    }
+
+    static ChangeResult of(TopicPlaces topic, List<String> notes) {
+        return new ChangeResult(
+                "Topic", topic.json(), "", Optional.of(new Listing<>("Topic", topic.rows(), ListTopics.FIELDS)), notes);
+    }
+
+    /** Returns the summary and the table, with at most {@code width} characters in each line of the table. */
+    public String text(int width) {
+        return (summary.isEmpty() ? "" : summary + System.lineSeparator())
+                + table.map(rows -> rows.table(width)).orElse("");
+    }
+}

@@ -1,0 +1,138 @@
+package io.argosy.admin.change;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.EachBrokerGroup;
+import io.argosy.admin.EachBrokerGroup.Part;
+import io.argosy.admin.format.Durations;
+import io.argosy.admin.format.Json;
+import io.argosy.admin.query.GroupSettings;
+import io.argosy.client.ClusterDescription.Group;
+import io.argosy.proto.v1.ConfigureGroupRequest;
+import io.argosy.proto.v1.GroupSettingsInfo;
+import io.argosy.proto.v1.IfAllFail;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/** Creates, alters, pauses or resumes a consumer group. */
+public record ConfigureGroup(ConfigureGroupRequest request) implements Change {
+
+    private static final Duration KEEP_FILTERS_DEFAULT = Duration.ofDays(1);
+
+    /** How long all messages must fail before the broker stops counting attempts. */
+    private static final Duration BACKOFF_AFTER = Duration.ofSeconds(30);
+
+    public static ConfigureGroupRequest.Builder pause(Duration time, String reason) {
+        CommandFailure.usageIf(time.isZero(), "--for must be 1ms or more");
+        return ConfigureGroupRequest.newBuilder()
+                .setPauseMillis(time.toMillis())
+                .setPauseReason(reason);
+    }
+
+    @Override
+    public ChangeResult apply(AdminClient admin, EachBrokerGroup each) {
+        String name = request.getName();
+        List<Part<GroupSettingsInfo>> done = change(admin, each, each.groups(admin));
+        GroupSettingsInfo settings = done.get(0).answer();
+        CommandFailure.refusedIf(
+                request.getIfAllFail() != IfAllFail.IF_ALL_FAIL_UNSPECIFIED
+                        && done.stream().anyMatch(part -> part.answer().getIfAllFail() != request.getIfAllFail()),
+                "some brokers are too old for --if-all-fail, so they applied only the other settings;"
+                        + " upgrade those brokers");
+        CommandFailure.refusedIf(
+                request.getAckTimeoutMillis() != 0
+                        && done.stream().anyMatch(part -> part.answer().getAckTimeoutMillis() == 0),
+                "some brokers are too old for --ack-timeout, so they applied only the other settings;"
+                        + " upgrade those brokers");
+        each.leaveTheSilentToCopy(settings.getOwn().getChangedMillis());
+        if (request.equals(
+                ConfigureGroupRequest.newBuilder().setName(name).setCreate(true).build())) {
+            each.doWithoutTheSilent(); // There are no settings to copy, and the first consumer creates the
+            // group in an unreachable broker group.
+        }
+        if (request.hasAttempts() || request.hasDelays() || request.hasIfAllFail()) {
+            warnIfAttemptsEndBeforeBackoff(each, settings);
+        }
+        if (request.hasStartsAtEnd()) {
+            each.say("note: --from has no effect on RocketMQ broadcast consumers, which use setConsumeFromWhere()");
+        }
+        ObjectNode body = GroupSettings.FIELDS.into(
+                Json.object().put("name", name).put("brokerGroup", EachBrokerGroup.names(done)), settings);
+        return new ChangeResult("ConsumerGroup", body, "group " + name + System.lineSeparator() + text(settings));
+    }
+
+    private void warnIfAttemptsEndBeforeBackoff(EachBrokerGroup each, GroupSettingsInfo settings) {
+        List<Long> delays = settings.getDelaysMillisList();
+        if (!GroupSettings.waits(settings) || delays.isEmpty()) {
+            return;
+        }
+        long totalMillis = IntStream.range(0, settings.getAttempts() - 1)
+                .mapToLong(retry -> delays.get(Math.min(retry, delays.size() - 1)))
+                .sum();
+        if (totalMillis <= BACKOFF_AFTER.toMillis()) {
+            each.say("warning: the first messages of an outage will move to the dead-letter queue. A message"
+                    + " can use up all its delivery attempts within "
+                    + Durations.format(totalMillis)
+                    + ", but the consumer group backs off only after every delivery has failed for "
+                    + Durations.format(BACKOFF_AFTER) + ". To avoid this, increase --attempts or --delays");
+        }
+    }
+
+    private List<Part<GroupSettingsInfo>> change(AdminClient admin, EachBrokerGroup each, List<Group> groups) {
+        if (groups.size() == 1) {
+            return each.change(
+                    admin,
+                    groups,
+                    where -> admin.ask(where, stub -> stub.configureGroup(request))
+                            .getSettings());
+        }
+        String name = request.getName();
+        GroupPlaces places = GroupPlaces.of(admin, each, groups, name);
+        boolean isThere = !places.having(true).isEmpty();
+        if (request.getCreate()) {
+            CommandFailure.refusedIf(
+                    isThere,
+                    "consumer group " + name + " already exists; use 'argosy group alter' to change its settings");
+        } else if (!isThere) {
+            each.requireAll("no other broker group has consumer group " + name);
+        }
+        return places.change(admin, each, places.answering(), request);
+    }
+
+    /**
+     * Describes how long filters are kept. Empty for the default, and for older brokers, which do not report the
+     * setting.
+     */
+    private static String kept(GroupSettingsInfo settings) {
+        Duration time = Duration.ofMillis(settings.getKeepFiltersMillis());
+        return time.isZero() || time.equals(KEEP_FILTERS_DEFAULT) ? "" : ", filters kept for " + Durations.format(time);
+    }
+
+    private static String ackTimeoutLine(GroupSettingsInfo settings) {
+        Duration timeout = Duration.ofMillis(settings.getAckTimeoutMillis());
+        Duration fifo = Duration.ofMillis(settings.getFifoAckTimeoutMillis());
+        return timeout.isZero()
+                ? ""
+                : System.lineSeparator() + "acknowledgement timeout " + Durations.format(timeout)
+                        + (fifo.equals(timeout) ? "" : " (" + Durations.format(fifo) + " for FIFO topics)");
+    }
+
+    /** Formats the settings for display. */
+    public static String text(GroupSettingsInfo settings) {
+        String delays = settings.getDelaysMillisList().stream()
+                .map(millis -> Durations.format(millis))
+                .collect(Collectors.joining(","));
+        String pause = GroupSettings.paused(settings)
+                .map(now -> System.lineSeparator() + "paused until " + GroupSettings.until(now)
+                        + (now.getPauseReason().isEmpty() ? "" : ": " + now.getPauseReason()))
+                .orElse("");
+        return settings.getAttempts() + " attempts, delays " + delays + ", new topics from "
+                + (settings.getStartsAtEnd() ? "latest" : "earliest") + kept(settings) + System.lineSeparator()
+                + (GroupSettings.waits(settings) ? "waits" : "keeps retrying") + " if everything fails"
+                + ackTimeoutLine(settings)
+                + pause;
+    }
+}

@@ -1,0 +1,147 @@
+package io.argosy.admin.change;
+
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.EachBrokerGroup;
+import io.argosy.admin.EachBrokerGroup.Part;
+import io.argosy.admin.query.TopicPlaces;
+import io.argosy.client.ClusterDescription.Group;
+import io.argosy.client.internal.TopicChange;
+import io.argosy.proto.v1.AdminCode;
+import io.argosy.proto.v1.AdminStatus;
+import io.argosy.proto.v1.CreateTopicRequest;
+import io.argosy.proto.v1.CreateTopicResponse;
+import io.argosy.proto.v1.TopicInfo;
+import io.argosy.proto.v1.TopicType;
+import io.argosy.proto.v1.WhenFull;
+import io.argosy.wire.name.ShownName;
+import io.argosy.wire.route.Placement;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** Creates a topic in one or more broker groups. Null parameters select the defaults. */
+public record CreateTopic(
+        String name,
+        @Nullable Integer queues,
+        @Nullable Integer groups,
+        @Nullable Duration retention,
+        WhenFull whenFull,
+        TopicType type,
+        boolean ifNotExists)
+        implements Change {
+
+    /** The brokers treat 0 as "use the default", which an operator who enters 0 does not mean. */
+    public CreateTopic {
+        CommandFailure.usageIf(queues != null && queues < 1, "--queues must be 1 or more");
+        CommandFailure.usageIf(retention != null && retention.isZero(), "--retention must be 1m or more");
+        CommandFailure.usageIf(groups != null && groups < 1, "--groups must be 1 or more");
+    }
+
+    /** Returns the topic's settings, or empty if the broker group does not host the topic. */
+    public static Optional<TopicInfo> find(AdminClient admin, Group where, String name) {
+        return CommandFailure.unlessMissing(
+                () -> admin.at(where).describeTopic(name, false).getTopic());
+    }
+
+    @Override
+    public ChangeResult apply(AdminClient admin, EachBrokerGroup each) {
+        List<Group> places = places(admin, each);
+        each.doWithoutTheSilent();
+        List<Integer> shares = Placement.shares(queues == null ? 0 : queues, places.size());
+        List<Part<CreateTopicResponse>> answers =
+                each.change(admin, places, where -> create(admin, where, shares.get(places.indexOf(where))));
+        TopicPlaces topic = TopicPlaces.of(answers, CreateTopicResponse::getTopic);
+        if (answers.stream().map(Part::answer).allMatch(this::isThereAsWanted)) {
+            if (queues != null && queues != topic.queues()) {
+                each.say("argosy: topic " + name + " already exists with " + topic.queues() + " queues, not " + queues);
+            }
+        } else {
+            for (Part<TopicInfo> part : topic.parts()) {
+                checkWhenFull(part.answer());
+                CommandFailure.refusedIf(
+                        type == TopicType.TOPIC_TYPE_FIFO && part.answer().getType() != type,
+                        "topic " + name
+                                + " was created as a normal topic instead of a FIFO topic, because the brokers run an older"
+                                + " version. Upgrade the brokers, then run 'argosy topic alter --type fifo "
+                                + ShownName.last(name) + "'");
+                NewTopic.awaitRoute(
+                        admin.access(), name, part.group().name(), part.answer().getQueueCount());
+            }
+        }
+        return ChangeResult.of(topic, List.of());
+    }
+
+    /**
+     * Returns the broker groups that already host the topic, which will report that it exists. Otherwise selects
+     * the broker groups for the new topic.
+     */
+    private List<Group> places(AdminClient admin, EachBrokerGroup each) {
+        List<Group> candidates = each.groups(admin);
+        int count = groups != null ? groups : each.isSelective() ? candidates.size() : 1;
+        boolean fifo = type == TopicType.TOPIC_TYPE_FIFO;
+        CommandFailure.refusedIf(fifo && count > 1, "a topic of type fifo " + TopicChange.FIFO_IN_ONE);
+        CommandFailure.usageIf(
+                queues != null && queues < count,
+                "--queues must be " + count + " or more, because each broker group needs at least one queue");
+        if (candidates.size() == 1 && count == 1) {
+            return candidates;
+        }
+        List<Part<Optional<TopicInfo>>> found = each.look(admin, candidates, where -> find(admin, where, name));
+        if (found.stream().anyMatch(part -> part.answer().isPresent())) {
+            return found.stream()
+                    .filter(part -> part.answer().isPresent())
+                    .map(Part::group)
+                    .toList();
+        }
+        List<Group> takers = NewTopic.takers(found.stream().map(Part::group).toList());
+        if (fifo || takers.size() < count) {
+            each.requireAll(
+                    fifo
+                            ? "may already have the topic, and a FIFO topic in two broker groups would lose its ordering"
+                            : "too few other broker groups are available");
+        }
+        CommandFailure.refusedIf(
+                takers.size() < count,
+                "topic " + name + " cannot span " + count + " broker groups: only " + takers.size()
+                        + " can host it. Request fewer broker groups, or start more broker groups");
+        return Placement.order(name, takers, Group::name).stream()
+                .sorted(Comparator.comparing(group -> group.leaderId().isEmpty()))
+                .limit(count)
+                .toList();
+    }
+
+    /**
+     * Creates the topic in one broker group.
+     *
+     * @param share the number of queues in this broker group; 0 for its default
+     */
+    private CreateTopicResponse create(AdminClient admin, Group where, int share) {
+        CreateTopicRequest.Builder request = CreateTopicRequest.newBuilder()
+                .setName(name)
+                .setQueueCount(share)
+                .setWhenFull(whenFull)
+                .setType(type);
+        Optional.ofNullable(retention).map(Duration::toMillis).ifPresent(request::setRetentionMillis);
+        return admin.ask(
+                where,
+                stub -> stub.createTopic(request.build()),
+                created -> isThereAsWanted(created) ? AdminStatus.getDefaultInstance() : created.getStatus());
+    }
+
+    private boolean isThereAsWanted(CreateTopicResponse answer) {
+        return ifNotExists && answer.getStatus().getCode() == AdminCode.ADMIN_CODE_ALREADY_EXISTS;
+    }
+
+    /** Fails if the broker ignored the option. Older brokers create the topic without it. */
+    private void checkWhenFull(TopicInfo topic) {
+        if (whenFull == WhenFull.WHEN_FULL_REFUSE && topic.getWhenFull() != whenFull) {
+            throw CommandFailure.refused("topic " + topic.getName()
+                    + " was created, but --when-full was ignored because the brokers run an older version. When"
+                    + " the log is full, the topic deletes its oldest messages. Upgrade the brokers, then run"
+                    + " 'argosy topic alter --when-full refuse " + ShownName.last(topic.getName()) + "'");
+        }
+    }
+}

@@ -1,0 +1,22 @@
+package io.argosy.admin.change;
+
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.EachBrokerGroup;
+import io.argosy.admin.format.Json;
+import io.argosy.proto.v1.FinishTransactionRequest;
+
+/** Commits or rolls back an open transaction. */
+public record EndTransaction(String id, boolean commit) implements Change {
+
+    @Override
+    public ChangeResult apply(AdminClient admin, EachBrokerGroup each) {
+        FinishTransactionRequest request = FinishTransactionRequest.newBuilder()
+                .setTransactionId(id)
+                .setCommit(commit)
+                .build();
+        admin.ask(each.issuerOf(admin, id), stub -> stub.finishTransaction(request));
+        String state = commit ? "committed" : "rolled back";
+        return new ChangeResult(
+                "TransactionEnded", Json.object().put("transactionId", id).put("state", state), state + " " + id);
+    }
+}

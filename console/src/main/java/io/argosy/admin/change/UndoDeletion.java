@@ -1,0 +1,343 @@
+package io.argosy.admin.change;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.EachBrokerGroup;
+import io.argosy.admin.EachBrokerGroup.Part;
+import io.argosy.admin.format.Json;
+import io.argosy.admin.format.Words;
+import io.argosy.admin.query.Deleted;
+import io.argosy.admin.query.Deleted.Kind;
+import io.argosy.client.ClusterDescription.Group;
+import io.argosy.client.internal.BrokerGroupAdmin;
+import io.argosy.proto.v1.DeleteGroupRequest;
+import io.argosy.proto.v1.DeleteTopicRequest;
+import io.argosy.proto.v1.DeletedInfo;
+import io.argosy.proto.v1.DescribeGroupResponse;
+import io.argosy.proto.v1.DescribeTopicResponse;
+import io.argosy.proto.v1.TopicType;
+import io.argosy.proto.v1.UndeleteRequest;
+import io.argosy.proto.v1.UndeleteResponse;
+import io.argosy.wire.name.ShownName;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.function.BiFunction;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Restores a deleted topic or consumer group.
+ *
+ * @param original the name that it had
+ * @param as the name to restore it under; empty for the original name
+ * @param replace whether to delete the resource that has the name now
+ * @param id the deletion to undo; null for the most recent one
+ */
+public record UndoDeletion(
+        Kind kind,
+        String original,
+        String as,
+        boolean replace,
+        @Nullable Integer id) implements Change {
+
+    private record Back(DeletedInfo info, UndeleteResponse said) {}
+
+    /**
+     * The topic or consumer group that currently has the name, in one broker group.
+     *
+     * @param messages the number of stored messages; 0 for a consumer group
+     * @param canComeBack whether it could be restored after a deletion
+     * @param id increases with each creation in the broker group; 0 if the broker does not report it
+     * @param changedMillis when a topic's settings were last set, which {@code --replace} does too; 0 if unknown
+     * @param fifo whether it is a FIFO topic
+     */
+    private record Other(long messages, boolean canComeBack, int id, long changedMillis, boolean fifo) {}
+
+    public UndoDeletion {
+        CommandFailure.usageIf(
+                original.isEmpty(),
+                "the name is empty; specify the name of the deleted topic or consumer group to restore");
+    }
+
+    @Override
+    public ChangeResult apply(AdminClient admin, EachBrokerGroup each) {
+        String name = as.isEmpty() ? original : as;
+        Map<Group, Deleted> parts = new LinkedHashMap<>();
+        List<Deleted> all = kind.find(admin, each, original);
+        each.requireAll("so nothing was restored");
+        wanted(all).forEach(part -> parts.put(part.where(), part));
+        List<Group> groups = each.groups(admin);
+        if (kind == Kind.GROUP) {
+            GroupPlaces.requireNoConsumers(admin, each, groups, name, "so nothing was restored");
+        }
+        List<Part<Other>> others = withTheName(admin, each, groups, name);
+        each.requireAll("so nothing was restored");
+        List<Part<Other>> forGood =
+                others.stream().filter(other -> !other.answer().canComeBack()).toList();
+        CommandFailure.refusedIf(
+                !forGood.isEmpty(),
+                "the name is taken in " + EachBrokerGroup.names(forGood) + ", so nothing was restored: "
+                        + noWayBack(name)
+                        + ". Run 'argosy raft features' to see why the feature level has not risen, or use --as NAME"
+                        + " to restore under another name");
+        CommandFailure.refusedIf(
+                !others.isEmpty() && !replace,
+                "the name is taken: another " + kind.words + " " + name
+                        + (kind == Kind.TOPIC ? " has " + messages(sum(others)) : " exists")
+                        + (groups.size() > 1 ? " in " + EachBrokerGroup.names(others) : "")
+                        + ". Use --replace to delete the one that has the name now (restorable for 24 hours), or use"
+                        + " --as NAME to restore under another name");
+        if (!others.isEmpty() && id == null) {
+            rejectRepeatedReplace(name, name.equals(original) ? all : kind.find(admin, each, name), others);
+        }
+
+        long changedMillis = System.currentTimeMillis();
+        BiFunction<Group, Boolean, Back> ask = (where, dryRun) -> {
+            Deleted part = Optional.ofNullable(parts.get(where)).orElseThrow();
+            UndeleteRequest request = UndeleteRequest.newBuilder()
+                    .setName(original)
+                    .setId(part.info().getId())
+                    .setNewName(as)
+                    .setReplace(replace)
+                    .setChangedMillis(changedMillis)
+                    .setDryRun(dryRun)
+                    .build();
+            return new Back(
+                    part.info(),
+                    admin.ask(
+                            where,
+                            stub -> kind == Kind.TOPIC ? stub.undeleteTopic(request) : stub.undeleteGroup(request)));
+        };
+        List<Group> places = List.copyOf(parts.keySet());
+        if (places.size() > 1) {
+            // Do a dry run everywhere first, because each leader knows only the consumers of its own broker group.
+            each.look(admin, places, where -> ask.apply(where, true));
+            each.requireAll("so nothing was restored");
+        }
+        List<Part<Back>> back = each.change(admin, places, where -> ask.apply(where, false));
+        // Delete the conflicting resources last: until the old resource is restored, clients would auto-create them
+        // again.
+        List<Group> elsewhere =
+                groups.stream().filter(group -> !parts.containsKey(group)).toList();
+        if (replace && !elsewhere.isEmpty()) {
+            deleteOthers(admin, each, elsewhere, name);
+        }
+        sayWhatStaysDeleted(
+                each,
+                all.stream()
+                        .map(Deleted::where)
+                        .filter(elsewhere::contains)
+                        .map(Group::name)
+                        .distinct()
+                        .sorted()
+                        .collect(Collectors.joining(",")));
+        back.forEach(part -> parts.remove(part.group()));
+        if (!parts.isEmpty()) {
+            each.endPartial();
+            sayHowToFinish(each, parts.keySet().stream().map(Group::name).collect(Collectors.joining(",")));
+        }
+        List<String> notes = new ArrayList<>();
+        if (others.stream()
+                .anyMatch(other -> other.answer().fifo() && other.answer().messages() > 0)) {
+            notes.add("warning: the replaced FIFO topic had newer messages than the restored topic. If consumers"
+                    + " have already read the newer messages, message groups were processed out of order. If"
+                    + " they have not, let consumers finish the restored topic before they read the replaced topic");
+        }
+        return result(name, back, others, notes);
+    }
+
+    /** Describes the current holder of a name; fails with "not found" if there is none. */
+    private Other describe(AdminClient admin, Group where, String taken) {
+        if (kind == Kind.GROUP) {
+
+            DescribeGroupResponse group = admin.at(where).describeGroup(taken);
+            return new Other(0, group.getCanComeBack(), group.getGroupId(), 0, false);
+        }
+        DescribeTopicResponse topic = admin.at(where).describeTopic(taken, false);
+        return new Other(
+                BrokerGroupAdmin.messages(topic),
+                topic.getCanComeBack(),
+                topic.getTopic().getTopicId(),
+                topic.getTopic().getChangedMillis(),
+                topic.getTopic().getType() == TopicType.TOPIC_TYPE_FIFO);
+    }
+
+    private Object delete(AdminClient admin, Group where, String name) {
+        return kind == Kind.TOPIC
+                ? admin.ask(
+                        where,
+                        stub -> stub.deleteTopic(
+                                DeleteTopicRequest.newBuilder().setName(name).build()))
+                : admin.ask(
+                        where,
+                        stub -> stub.deleteGroup(
+                                DeleteGroupRequest.newBuilder().setName(name).build()));
+    }
+
+    /**
+     * Without {@code --id}, the command restores the latest deletion. After a {@code --replace}, that is the one just
+     * replaced, so a retry would reverse the first call. The state is recognized by the current holder of the name
+     * being older than that deletion.
+     *
+     * @param deleted all deletions of the name, newest first
+     */
+    private void rejectRepeatedReplace(String name, List<Deleted> deleted, List<Part<Other>> holders) {
+        if (deleted.isEmpty()) {
+            return;
+        }
+        for (Deleted part : deleted.get(0).withItsOtherParts(deleted)) {
+            CommandFailure.refusedIf(
+                    holders.stream().anyMatch(holder -> isOlder(holder, part)),
+                    kind.words + " " + name
+                            + " has already been restored, and --replace would delete it again. Nothing was changed. To"
+                            + " replace it anyway, look up the ID of the deletion with 'argosy " + kind.command
+                            + " list --deleted', and pass it with --id");
+        }
+    }
+
+    /** IDs are comparable only within one broker group. */
+    private static boolean isOlder(Part<Other> holder, Deleted deleted) {
+        Other current = holder.answer();
+        boolean sameBrokerGroup = holder.group().name().equals(deleted.where().name());
+        return (sameBrokerGroup
+                        && current.id() != 0
+                        && current.id() < deleted.info().getId())
+                || (current.changedMillis() != 0 && current.changedMillis() <= deleted.deletedMillis());
+    }
+
+    /**
+     * Deletes the resources with the same name in other broker groups. Queries again, because a client may have created
+     * one meanwhile.
+     */
+    private void deleteOthers(AdminClient admin, EachBrokerGroup each, List<Group> groups, String name) {
+        List<Group> safe = new ArrayList<>();
+        for (Part<Other> other : withTheName(admin, each, groups, name)) {
+            if (other.answer().canComeBack()) {
+                safe.add(other.group());
+            } else {
+                each.leaveOut("broker group " + other.group().name(), CommandFailure.refused(noWayBack(name)));
+            }
+        }
+        if (!safe.isEmpty()) {
+            each.change(admin, safe, where -> CommandFailure.unlessMissing(() -> delete(admin, where, name)));
+        }
+    }
+
+    private String noWayBack(String name) {
+        return "the feature level there is below 9, so --replace would delete the other " + kind.words + " " + name
+                + " permanently";
+    }
+
+    private List<Deleted> wanted(List<Deleted> all) {
+        return all.stream()
+                .filter(deleted -> id == null || deleted.info().getId() == id)
+                .findFirst()
+                .orElseThrow(() -> CommandFailure.refused(
+                        "no deleted " + kind.words + " " + original + (id == null ? "" : " with the ID " + id)
+                                + " can be restored; to see what can be restored, run 'argosy " + kind.command
+                                + " list --deleted'"))
+                .withItsOtherParts(all);
+    }
+
+    private List<Part<Other>> withTheName(AdminClient admin, EachBrokerGroup each, List<Group> groups, String name) {
+        return each
+                .look(admin, groups, where -> CommandFailure.unlessMissing(() -> describe(admin, where, name)))
+                .stream()
+                .filter(part -> part.answer().isPresent())
+                .map(part -> part.map(Optional::orElseThrow))
+                .toList();
+    }
+
+    /**
+     * Reports the broker groups whose deletion was not restored. A deletion that completed later, or under a wrong
+     * clock, looks like a separate deletion.
+     */
+    private void sayWhatStaysDeleted(EachBrokerGroup each, String where) {
+        if (!where.isEmpty()) {
+            each.say("note: a " + kind.words + " " + original + " was deleted in " + where
+                    + " at a different time and was not restored; to restore it too, run: "
+                    + kind.undelete("--broker-group " + where + asOption(), original));
+        }
+    }
+
+    private String asOption() {
+        return as.isEmpty() ? "" : " --as=" + ShownName.word(as);
+    }
+
+    /**
+     * Prints the command that completes a partial restore. Repeating the original command would treat the restored
+     * parts as name conflicts.
+     */
+    private void sayHowToFinish(EachBrokerGroup each, String left) {
+        String options = "--replace --broker-group " + left + asOption();
+        each.say("note: the restore did not complete in " + left + "; run '" + kind.undelete(options, original)
+                + "' to finish");
+    }
+
+    private ChangeResult result(String name, List<Part<Back>> back, List<Part<Other>> replaced, List<String> notes) {
+        long messages = back.stream()
+                .mapToLong(part -> part.answer().info().getMessages())
+                .sum();
+        SortedSet<String> progress = new TreeSet<>();
+        back.forEach(part -> progress.addAll(part.answer().info().getProgressList()));
+        ObjectNode body = Json.object()
+                .put("name", name)
+                .put("brokerGroup", EachBrokerGroup.names(back))
+                .put("replaced", !replaced.isEmpty());
+        progress.forEach(body.putArray(kind == Kind.TOPIC ? "consumerGroups" : "topics")::add);
+        StringBuilder text = new StringBuilder(kind.words + " " + name + " was restored");
+        if (kind == Kind.TOPIC) {
+            body.put("messages", messages);
+            text.append(" with ").append(messages(messages));
+        }
+        if (!progress.isEmpty()) {
+            text.append(kind == Kind.TOPIC ? " and the offsets of " : " with its offsets in ")
+                    .append(String.join(", ", progress));
+        }
+        if (!replaced.isEmpty()) {
+            long others = sum(replaced);
+            text.append(System.lineSeparator())
+                    .append(
+                            kind == Kind.TOPIC
+                                    ? "to restore the replaced topic, with " + messages(others) + ": "
+                                    : "to restore the replaced consumer group: ")
+                    .append(kind.undelete("--as=" + ShownName.word(name + "-new"), name));
+        }
+        if (kind == Kind.TOPIC && !progress.isEmpty() && !name.equals(original)) {
+            text.append(System.lineSeparator())
+                    .append("consumers of " + original + " do not read the restored topic. Subscribe them to " + name
+                            + " too, until 'argosy group describe' shows no lag for that topic");
+        }
+        if (kind == Kind.TOPIC) {
+            long open = back.stream()
+                    .mapToLong(part -> part.answer().said().getOpenTransactions())
+                    .sum();
+            body.put("openTransactions", open);
+            if (open > 0 && !name.equals(original)) {
+                boolean more =
+                        back.stream().anyMatch(part -> part.answer().said().getMoreWaiting());
+                text.append(System.lineSeparator())
+                        .append(more ? "at least " : "")
+                        .append(Words.count(open, "open transaction"))
+                        .append(": producers of " + original
+                                + " receive no status checks under the new name. List the transactions with 'argosy txn list', and"
+                                + " resolve each with 'argosy txn commit' or 'argosy txn rollback'");
+            }
+        }
+        return new ChangeResult(kind.json + "Undeleted", body, text.toString(), notes);
+    }
+
+    private static String messages(long number) {
+        return Words.count(number, "message");
+    }
+
+    private static long sum(List<Part<Other>> others) {
+        return others.stream().mapToLong(other -> other.answer().messages()).sum();
+    }
+}
