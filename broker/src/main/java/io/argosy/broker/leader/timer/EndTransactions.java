@@ -55,7 +55,7 @@ public record EndTransactions(TransactionEnds ends, TopicUse uses) implements Tr
             int number = i;
             endOne(caller, request.ends().get(i), ended -> collect.accept(ended, number));
         }
-        ranges.forEach(range -> uses.mayEnd(caller, range.topicId()));
+        ranges.stream().mapToInt(TicketRange::topicId).distinct().forEach(topicId -> uses.mayEnd(caller, topicId));
         int before = 0;
         for (TicketRange range : ranges) {
             int first = before;
