@@ -30,6 +30,8 @@ public final class FailureText {
 
     private static final String CUT = "...";
 
+    private static final Pattern CONTROL_CHARACTERS = Pattern.compile("\\p{Cc}+");
+
     /** Matches a UUID, whose parts may have no digit, or any other word that contains a digit. */
     private static final String NUMBER =
             "(?:\\p{XDigit}{8}(?:-\\p{XDigit}{4}){3}-\\p{XDigit}{12}|[A-Za-z]*+\\d\\p{Alnum}*+)";
@@ -106,7 +108,7 @@ public final class FailureText {
 
     /** Truncates the text and replaces control characters, which message properties must not contain. */
     private static String inOneLine(String text) {
-        return cut(text, CHARS_MAX).replaceAll("\\p{Cc}+", " ").strip();
+        return CONTROL_CHARACTERS.matcher(cut(text, CHARS_MAX)).replaceAll(" ").strip();
     }
 
     private static String cut(String text, int charsMax) {
