@@ -305,7 +305,8 @@ final class StoredForm {
     /** Parses a delivered message, and adds its queue ID, offset and store time. */
     static Message parse(DeliveredMessage delivered) {
         CodedInputStream in = UnsafeByteOperations.unsafeWrap(delivered.bytes()).newCodedInput();
-        in.enableAliasing(true); // Avoids a copy of the body.
+        // Protobuf copies a read-only heap buffer as a whole. Aliasing only avoids a second copy of the body.
+        in.enableAliasing(true);
         try {
             Message.Builder message = Message.newBuilder().mergeFrom(in);
             message.getSystemPropertiesBuilder()
