@@ -11,11 +11,13 @@ import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.ConsumerMode;
 import io.argosy.server.session.ClientKind;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Explains why an operator command would have no effect on the consumers that read by offset: pull consumers and all
@@ -36,13 +38,18 @@ public final class OffsetConsumers {
         BROADCAST
     }
 
+    /** @param sequence identifies the latest admission if several users have used the same group and client ID */
+    private record Admission(Kind kind, long sequence) {}
+
     private final ClientRegistry clients;
     private final RemotingGroups remoting;
     private final AppliedProgress applied;
     private final RecordedGroups recorded;
 
-    /** The consumer types, keyed by consumer group and client ID. */
-    private final RecentEntries<Kind> kinds = new RecentEntries<>(CLIENTS_MAX);
+    /** The consumer types, keyed by user, consumer group and client ID. */
+    private final RecentEntries<Admission> kinds = new RecentEntries<>(CLIENTS_MAX);
+
+    private final AtomicLong admissions = new AtomicLong();
 
     OffsetConsumers(ClientRegistry clients, RemotingGroups remoting, AppliedProgress applied, RecordedGroups recorded) {
         this.clients = clients;
@@ -54,7 +61,9 @@ public final class OffsetConsumers {
     public void remotingConsumerAdmitted(Caller caller, String group, ConsumerMode mode) {
         String user = caller.identity().user();
         Kind kind = mode.getBroadcasting() ? Kind.BROADCAST : mode.getPulling() ? Kind.PULL : Kind.PUSH;
-        kinds.put(RecentEntries.key(group, caller.clientId()), kind);
+        kinds.put(
+                RecentEntries.keyOfUser(user, group, caller.clientId()),
+                new Admission(kind, admissions.incrementAndGet()));
         recorded.setBroadcasts(user, group, kind == Kind.BROADCAST);
         recorded.connected(user, group);
     }
@@ -170,7 +179,10 @@ public final class OffsetConsumers {
     }
 
     private Kind kind(String group, String clientId) {
-        return kinds.get(RecentEntries.key(group, clientId)).orElse(Kind.PUSH);
+        return kinds.getOfAllUsers(RecentEntries.key(group, clientId).digest()).stream()
+                .max(Comparator.comparingLong(Admission::sequence))
+                .map(Admission::kind)
+                .orElse(Kind.PUSH);
     }
 
     /** Returns whether the group's stored progress comes from offset commits, and not from acknowledgements. */

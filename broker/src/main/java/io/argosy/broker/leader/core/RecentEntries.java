@@ -5,7 +5,9 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 
@@ -37,6 +39,14 @@ public final class RecentEntries<V> {
 
     public synchronized Optional<V> get(Key key) {
         return Optional.ofNullable(byUser.get(key.user)).map(entries -> entries.get(key.digest));
+    }
+
+    /** Returns the values that any user has stored under the digest. Takes time linear in the number of users. */
+    public synchronized List<V> getOfAllUsers(UUID digest) {
+        return byUser.values().stream()
+                .map(entries -> entries.get(digest))
+                .filter(Objects::nonNull)
+                .toList();
     }
 
     public synchronized void put(Key key, V value) {

@@ -19,4 +19,17 @@ class RecentEntriesTest {
         assertThat(IntStream.range(0, 10).boxed().flatMap(i -> entries.get(keyOfUser("busy", "n" + i)).stream()))
                 .containsExactly(7, 8, 9);
     }
+
+    @Test
+    void aDigestFindsTheEntriesOfAllUsersThatWereNotEvicted() {
+        RecentEntries<Integer> entries = new RecentEntries<>(4);
+        entries.put(keyOfUser("first", "a"), -1);
+        entries.put(keyOfUser("second", "a"), -2);
+
+        IntStream.range(0, 10).forEach(i -> entries.put(keyOfUser("busy", "n" + i), i));
+
+        assertThat(entries.getOfAllUsers(RecentEntries.key("a").digest())).containsExactlyInAnyOrder(-1, -2);
+        assertThat(entries.getOfAllUsers(RecentEntries.key("n9").digest())).containsExactly(9);
+        assertThat(entries.getOfAllUsers(RecentEntries.key("n0").digest())).isEmpty();
+    }
 }
