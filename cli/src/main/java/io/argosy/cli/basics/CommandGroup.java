@@ -17,15 +17,10 @@ public abstract class CommandGroup implements Runnable {
 
     @Override
     public final void run() {
-        throw new ParameterException(
-                spec.commandLine(),
-                "a subcommand is missing: "
-                        + spec.subcommands().entrySet().stream()
-                                .filter(each -> !each.getValue()
-                                        .getCommandSpec()
-                                        .usageMessage()
-                                        .hidden())
-                                .map(Map.Entry::getKey)
-                                .collect(Collectors.joining(", ")));
+        String names = spec.subcommands().entrySet().stream()
+                .filter(each -> !each.getValue().getCommandSpec().usageMessage().hidden())
+                .map(Map.Entry::getKey)
+                .collect(Collectors.joining(", "));
+        throw new ParameterException(spec.commandLine(), "a subcommand is missing: " + names);
     }
 }

@@ -87,11 +87,9 @@ public final class BrokerGroupCommand extends CommandGroup {
          * Changes the stage and waits until the name servers' routes show it, so that the next command sees the change.
          */
         final void change(Group group, boolean leaving, AdminClient admin) {
-            ChangeStageRequest request = request(
-                    leaving
-                            ? BrokerGroupStage.BROKER_GROUP_STAGE_LEAVING
-                            : BrokerGroupStage.BROKER_GROUP_STAGE_SERVING);
-            admin.ask(group, stub -> stub.changeStage(request));
+            var stage =
+                    leaving ? BrokerGroupStage.BROKER_GROUP_STAGE_LEAVING : BrokerGroupStage.BROKER_GROUP_STAGE_SERVING;
+            admin.ask(group, stub -> stub.changeStage(request(stage)));
             admin.patiently(
                     () -> {
                         if (admin.group(name).leaving() != leaving) {
@@ -130,6 +128,8 @@ public final class BrokerGroupCommand extends CommandGroup {
                         "cannot drain the last active broker group; start another broker group first. To move this"
                                 + " broker group to other machines, use 'argosy raft replace'");
             }
+            List<Group> leaving =
+                    all.stream().filter(other -> !staying.contains(other)).toList();
             ObjectNode body = Json.object().put("name", name);
             var spread = body.putArray("spread");
             for (Left left : WhatIsLeft.in(group, all, admin).items()) {
@@ -140,9 +140,7 @@ public final class BrokerGroupCommand extends CommandGroup {
                             admin,
                             new EachBrokerGroup(common::say),
                             left.getTopic(),
-                            all.stream()
-                                    .filter(other -> !staying.contains(other))
-                                    .toList(),
+                            leaving,
                             List.of(to),
                             OptionalInt.empty());
                     spread.addObject().put("topic", left.getTopic()).put("brokerGroup", to.name());

@@ -58,13 +58,10 @@ public final class ClusterCommand extends CommandGroup {
 
         private static String text(ClusterHealth health) {
             StringBuilder text = new StringBuilder();
-            health.problems()
-                    .forEach(problem -> text.append("!! ").append(problem).append(System.lineSeparator()));
-            health.notes()
-                    .forEach(note -> text.append("note: ")
-                            .append(ControlCharacters.shown(note))
-                            .append(System.lineSeparator()));
-            return text.isEmpty() ? "" : text + System.lineSeparator();
+            String newline = System.lineSeparator();
+            health.problems().forEach(problem -> text.append("!! " + problem + newline));
+            health.notes().forEach(note -> text.append("note: " + ControlCharacters.shown(note) + newline));
+            return text.isEmpty() ? "" : text + newline;
         }
     }
 }

@@ -142,11 +142,8 @@ final class FeaturesCommand extends OnEachGroup {
         static Known of(int id, Optional<DescribeReplicaResponse> answer, int newest) {
             int level = answer.map(own -> Math.max(Feature.LEVEL_FIRST, own.getFeatureLevel()))
                     .orElse(0);
-            return new Known(
-                    id,
-                    answer.map(DescribeReplicaResponse::getVersion).orElse("?"),
-                    level,
-                    FeaturesCommand.problem(id, answer, level, newest));
+            String version = answer.map(DescribeReplicaResponse::getVersion).orElse("?");
+            return new Known(id, version, level, FeaturesCommand.problem(id, answer, level, newest));
         }
     }
 

@@ -36,7 +36,7 @@ import io.argosy.broker.state.group.DeleteGroup;
 import io.argosy.broker.state.group.ForgetTopic;
 import io.argosy.broker.state.message.MessageScan;
 import io.argosy.cli.basics.CommandGroup;
-import io.argosy.cli.output.OutputOptions;
+import io.argosy.cli.output.OfflineCommand;
 import io.argosy.raft.Entry;
 import io.argosy.raft.EntryType;
 import io.argosy.raft.Membership;
@@ -55,7 +55,6 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -63,7 +62,6 @@ import picocli.CommandLine.Parameters;
 @picocli.CommandLine.Command(
         name = "log",
         description = "Inspects the log files of a replica.",
-        mixinStandardHelpOptions = true,
         subcommands = LogCommand.Dump.class,
         footer = "argosy log dump /var/lib/argosy/data")
 public final class LogCommand extends CommandGroup {
@@ -76,13 +74,9 @@ public final class LogCommand extends CommandGroup {
                         + " nothing.",
                 "Exits with code 5 if it finds corruption. With -o json, prints one object per line."
             },
-            mixinStandardHelpOptions = true,
             footer = "argosy log dump /var/lib/argosy/data --from 100 --to 200 --messages")
-    static final class Dump implements Callable<Integer> {
+    static final class Dump extends OfflineCommand implements Callable<Integer> {
         private static final Pattern SEGMENT_NAME = Pattern.compile("(^|/)\\d{20}\\.log$");
-
-        @Mixin
-        private final OutputOptions common = new OutputOptions();
 
         @Parameters(paramLabel = "FILE", description = "Segment file (*.log), or the data directory of a replica")
         private Path file = Path.of("");
@@ -198,56 +192,52 @@ public final class LogCommand extends CommandGroup {
             Command.Kind kind = Command.kindOf(payload);
             Instant time = Instant.ofEpochMilli(Command.timestampMillisOf(payload));
             body.put("command", kind.name()).put("time", time.toString());
-            String text = kind + " " + time + " ";
-            return switch (kind) {
-                case PUBLISH -> text + publish(body, PublishBatch.of(payload));
-                case PUBLISH_COMPACT -> text + publish(body, CompactBatch.of(payload));
-                case PUBLISH_MULTI -> text + publish(body, PublishMulti.decode(payload));
+            String details = switch (kind) {
+                case PUBLISH -> publish(body, PublishBatch.of(payload));
+                case PUBLISH_COMPACT -> publish(body, CompactBatch.of(payload));
+                case PUBLISH_MULTI -> publish(body, PublishMulti.decode(payload));
                 case CREATE_TOPIC -> {
                     if (SpreadTopic.isIn(payload)) {
                         SpreadTopic spread = SpreadTopic.decode(payload);
                         body.put("topic", spread.name());
-                        yield text + spread.name() + " " + spread.settings() + " readers="
+                        yield spread.name() + " " + spread.settings() + " readers="
                                 + spread.readers().size();
                     }
                     CreateTopic topic = CreateTopic.decode(payload);
                     body.put("topic", topic.name())
                             .put("queues", topic.queueCount())
                             .put("retentionMillis", topic.retention().toMillis());
-                    yield text + topic.name() + " queues=" + topic.queueCount() + " retention="
+                    yield topic.name() + " queues=" + topic.queueCount() + " retention="
                             + Durations.format(topic.retention());
                 }
                 case DELETE_TOPIC -> {
                     DeleteTopic topic = DeleteTopic.decode(payload);
                     body.put("topic", topic.name());
-                    yield text + topic.name() + (topic.untilMillis() == 0 ? "" : " restorable for 24 hours");
+                    yield topic.name() + (topic.untilMillis() == 0 ? "" : " restorable for 24 hours");
                 }
-                case DELETED_TOPIC -> {
+                case DELETED_TOPIC, DELETED_GROUP -> {
                     ResolveDeletion after = ResolveDeletion.decode(payload);
-                    body.put("topicId", after.id()).put("step", after.step().name());
-                    yield text + "topic=" + after.id() + " " + after.step() + " " + after.name();
-                }
-                case DELETED_GROUP -> {
-                    ResolveDeletion after = ResolveDeletion.decode(payload);
-                    body.put("groupId", after.id()).put("step", after.step().name());
-                    yield text + "group=" + after.id() + " " + after.step() + " " + after.name();
+                    String resource = kind == Command.Kind.DELETED_TOPIC ? "topic" : "group";
+                    body.put(resource + "Id", after.id())
+                            .put("step", after.step().name());
+                    yield resource + "=" + after.id() + " " + after.step() + " " + after.name();
                 }
                 case TRIM_LOG -> {
                     TrimLog trim = TrimLog.decode(payload);
                     body.put("upToIndex", trim.upToIndex());
-                    yield text + "up to " + trim.upToIndex();
+                    yield "up to " + trim.upToIndex();
                 }
-                case CONSUME -> text + entry.payloadBytes() + " bytes of consumer offsets";
+                case CONSUME -> entry.payloadBytes() + " bytes of consumer offsets";
                 case CONFIGURE -> {
                     if (ConfigureBrokerGroup.isIn(payload)) {
                         String stage =
                                 ConfigureBrokerGroup.decode(payload).stage().name();
                         body.put("stage", stage);
-                        yield text + "broker group " + stage;
+                        yield "broker group " + stage;
                     }
                     ConfigureTopic change = ConfigureTopic.decode(payload);
                     body.put("topic", change.name());
-                    yield text + change.name() + " " + change.settings();
+                    yield change.name() + " " + change.settings();
                 }
                 case RELEASE -> {
                     Release release = Release.decode(payload);
@@ -259,30 +249,29 @@ public final class LogCommand extends CommandGroup {
                                         .put("queueId", place.queueId())
                                         .put("messages", place.count()));
                         body.put("acknowledged", together.settled().size());
-                        yield text + "atomic send of " + release.messages().count() + " messages, for "
+                        yield "atomic send of " + release.messages().count() + " messages, for "
                                 + together.places() + ", acknowledging "
                                 + together.settled().size();
                     }
                     if (release.cause().movedMessage().isEmpty()) {
-                        yield text + "due now: " + publish(body, release.messages());
+                        yield "due now: " + publish(body, release.messages());
                     }
                     Release.Settled cause = release.cause().movedMessage().get();
                     body.put("consumerGroup", cause.group())
                             .put("fromTopicId", cause.topicId())
                             .put("fromQueueId", cause.queueId())
                             .put("fromOffset", cause.offset());
-                    yield text + "dead letter of " + cause.group() + " from topic=" + cause.topicId() + " queue="
+                    yield "dead letter of " + cause.group() + " from topic=" + cause.topicId() + " queue="
                             + cause.queueId() + " offset=" + cause.offset() + " "
                             + publish(body, release.messages());
                 }
                 case HOLD -> {
                     Hold hold = Hold.decode(payload);
-                    yield text + untils(body, hold.untils()) + publish(body, hold.messages());
+                    yield untils(body, hold.untils()) + publish(body, hold.messages());
                 }
                 case HOLD_COMPACT -> {
                     HoldCompact hold = HoldCompact.decode(payload);
-                    yield text
-                            + untils(
+                    yield untils(
                                     body,
                                     IntStream.range(0, hold.batch().count())
                                             .mapToObj(hold::until)
@@ -290,46 +279,45 @@ public final class LogCommand extends CommandGroup {
                             + publish(body, hold.batch());
                 }
                 case RELEASE_COMPACT ->
-                    text + "due now: "
-                            + publish(body, ReleaseCompact.decode(payload).batch());
+                    "due now: " + publish(body, ReleaseCompact.decode(payload).batch());
                 case WITHDRAW -> {
                     long ticket = Withdraw.decode(payload).ticket();
                     body.put("ofEntry", ticket >>> 16);
-                    yield text + "of entry " + (ticket >>> 16);
+                    yield "of entry " + (ticket >>> 16);
                 }
                 case FORGET -> {
                     int count = Forget.decode(payload).tickets().size();
                     body.put("messages", count);
-                    yield text + "outcomes of " + count + " pending messages";
+                    yield "outcomes of " + count + " pending messages";
                 }
                 case KEEP -> {
                     int count = Keep.decode(payload).count();
                     body.put("messages", count);
-                    yield text + count + " pending messages moved to the state store";
+                    yield count + " pending messages moved to the state store";
                 }
                 case CONFIGURE_GROUP -> {
                     ConfigureGroup change = ConfigureGroup.decode(payload);
                     body.put("consumerGroup", change.name());
-                    yield text + change.name() + " " + change.settings();
+                    yield change.name() + " " + change.settings();
                 }
                 case DELETE_GROUP -> {
                     String group = DeleteGroup.decode(payload).name();
                     body.put("consumerGroup", group);
-                    yield text + group;
+                    yield group;
                 }
                 case RECORD_CONSUMERS ->
-                    text + RecordConsumers.decode(payload).changes().size() + " consumer records";
+                    RecordConsumers.decode(payload).changes().size() + " consumer records";
                 case FORGET_TOPIC -> {
                     ForgetTopic forget = ForgetTopic.decode(payload);
                     body.put("consumerGroup", forget.group()).put("topicId", forget.topicId());
-                    yield text + forget.group() + " topic=" + forget.topicId();
+                    yield forget.group() + " topic=" + forget.topicId();
                 }
                 case KEEP_FILTERS -> {
                     KeepFilters filters = KeepFilters.decode(payload);
                     body.put("consumerGroup", filters.group()).put("topicId", filters.topicId());
                     var list = body.putArray("filters");
                     filters.filters().forEach(filter -> list.add(filter.expression()));
-                    yield text + filters.group() + " topic=" + filters.topicId() + " "
+                    yield filters.group() + " topic=" + filters.topicId() + " "
                             + filters.filters().stream()
                                     .map(KeptFilter::expression)
                                     .collect(Collectors.joining("; "));
@@ -337,22 +325,23 @@ public final class LogCommand extends CommandGroup {
                 case REPLACE_SETTINGS -> {
                     SettingsVersion version = ReplaceSettings.decode(payload).version();
                     body.put("home", version.home()).put("version", version.version());
-                    yield text + "version=" + version.version() + " home=" + version.home();
+                    yield "version=" + version.version() + " home=" + version.home();
                 }
                 case NOTE_CHANGE -> {
                     long about = NoteChange.decode(payload).about();
                     if (about == NoteChange.NEW) {
-                        yield text + "audit event for an operator's change";
+                        yield "audit event for an operator's change";
                     }
                     body.put("change", about);
-                    yield text + "outcome of change " + about;
+                    yield "outcome of change " + about;
                 }
                 case RAISE_LEVEL -> {
                     int level = RaiseLevel.decode(payload).level();
                     body.put("level", level);
-                    yield text + "to " + level;
+                    yield "to " + level;
                 }
             };
+            return kind + " " + time + " " + details;
         }
 
         private static String untils(ObjectNode body, List<Until> untils) {

@@ -85,16 +85,9 @@ final class RaftStatusCommand extends OnEachGroup {
     private record Row(MemberInfo member, DescribeReplicaResponse seen, Optional<PeerProgress> peer, boolean drained) {
 
         String state() {
-            String state = isHere()
-                    ? "HERE"
-                    : told(
-                            known -> RaftStatusCommand.state(
-                                    drained
-                                            ? known.toBuilder()
-                                                    .setDiskSlow(false)
-                                                    .build()
-                                            : known),
-                            "?");
+            Function<PeerProgress, String> ofPeer = known -> RaftStatusCommand.state(
+                    drained ? known.toBuilder().setDiskSlow(false).build() : known);
+            String state = isHere() ? "HERE" : told(ofPeer, "?");
             return state + (drained ? ", drained" : "");
         }
 
@@ -219,16 +212,12 @@ final class RaftStatusCommand extends OnEachGroup {
 
     /** Describes how long a peer has been unresponsive. A new leader can measure this only from its own election. */
     private static String silence(PeerProgress peer) {
-        String span = seconds(peer.getSilentMillis());
+        String span = Words.format("%.1f s", peer.getSilentMillis() / 1e3);
         if (!peer.getNeverAnswered()) {
             return "silent " + span;
         }
         return peer.getStanding().equals("LEARNER")
                 ? "no response to the current leader yet, " + span
                 : "silent since the current leader was elected, " + span;
-    }
-
-    private static String seconds(long millis) {
-        return Words.format("%.1f s", millis / 1e3);
     }
 }

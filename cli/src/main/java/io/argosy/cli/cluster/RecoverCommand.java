@@ -7,7 +7,7 @@ import io.argosy.admin.format.Json;
 import io.argosy.admin.format.Words;
 import io.argosy.broker.state.store.RocksStateStore;
 import io.argosy.broker.state.store.StateStoreException;
-import io.argosy.cli.output.OutputOptions;
+import io.argosy.cli.output.OfflineCommand;
 import io.argosy.raft.Member;
 import io.argosy.raft.RaftConfig;
 import io.argosy.raft.ReplicaId;
@@ -29,7 +29,6 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
@@ -47,15 +46,11 @@ import picocli.CommandLine.Option;
             "The command opens each data directory in the same way as a starting replica. The"
                     + " directories stay locked until the command exits."
         },
-        mixinStandardHelpOptions = true,
         footer = "argosy raft recover --data /var/lib/argosy/data --dead 2=broker2:10912 --dead 3=broker3:10912")
-final class RecoverCommand implements Runnable {
+final class RecoverCommand extends OfflineCommand implements Runnable {
 
     private static final int KNOCK_MILLIS = 2000;
     private static final long STATE_MEMORY_BYTES = 32 << 20;
-
-    @Mixin
-    private final OutputOptions common = new OutputOptions();
 
     @Option(
             names = "--data",

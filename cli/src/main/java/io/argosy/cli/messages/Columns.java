@@ -103,7 +103,9 @@ final class Columns implements LineFormat {
             for (Optional<Line> line = lines.next();
                     line.isPresent() && line.get().number() <= LINES_BEFORE_MAX + 1;
                     line = lines.next()) {
-                Line row = whole(lines, line.get());
+                // A quoted header may contain line breaks.
+                Cells cells = new Cells().add(line.get().bytes());
+                Line row = cells.isOpen() ? Rows.whole(lines, line.get(), cells) : line.get();
                 Optional<Columns> found = of(row, wanted);
                 if (found.isPresent()) {
                     return found.get();
@@ -122,12 +124,6 @@ final class Columns implements LineFormat {
         String text = new String(row.bytes(), UTF_8);
         return "line " + row.number() + " is: "
                 + ControlCharacters.shown(text.substring(0, Math.min(text.length(), SHOWN_CHARACTERS_MAX)));
-    }
-
-    /** Reads the rest of a row, because a quoted header may contain line breaks. */
-    private static Line whole(LineSource lines, Line line) throws IOException {
-        Cells cells = new Cells().add(line.bytes());
-        return cells.isOpen() ? Rows.whole(lines, line, cells) : line;
     }
 
     private static Optional<Columns> of(Line row, Map<Part, String> wanted) {

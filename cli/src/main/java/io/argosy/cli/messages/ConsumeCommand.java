@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -152,11 +153,12 @@ public final class ConsumeCommand extends OnCluster implements Callable<Integer>
         QueueReading.Start start = QueueReading.start(from == null ? "beginning" : from);
         try (ClusterClient client = common.access().client(patience());
                 Progress progress = new Progress("messages", quiet ? common.progress() : Optional.empty())) {
-            MessageSink sink = quiet
+            // A sink returns false if it could not write the message.
+            Predicate<ReceivedMessage> sink = quiet
                     ? message -> true
                     : new MessagePrinter(common, raw, QueueReading.brokerGroups(client, topic) > 1)::print;
-            MessageSink counting = message -> {
-                boolean taken = sink.take(message);
+            Predicate<ReceivedMessage> counting = message -> {
+                boolean taken = sink.test(message);
                 if (taken) {
                     consumed++;
                     progress.add(1);
@@ -185,15 +187,9 @@ public final class ConsumeCommand extends OnCluster implements Callable<Integer>
         return ExitCodes.PARTIAL;
     }
 
-    /** The destination of received messages. */
-    private interface MessageSink {
-        /** Writes a message, and returns false if the output accepts no more. */
-        boolean take(ReceivedMessage message);
-    }
-
     // --- consuming with a consumer group
 
-    private void receive(ClusterClient client, String name, MessageSink sink) {
+    private void receive(ClusterClient client, String name, Predicate<ReceivedMessage> sink) {
         List<QueueRef> queues = client.ask(asked -> asked.queues(topic));
         // Check that the topic exists. A receive waits for the topic to be auto-created, so a mistyped name would block
         // forever.
@@ -228,7 +224,7 @@ public final class ConsumeCommand extends OnCluster implements Callable<Integer>
                 emptyInARow = 0;
                 taken.hold(messages);
                 int printed = 0;
-                while (printed < messages.size() && !stop.isWanted() && sink.take(messages.get(printed))) {
+                while (printed < messages.size() && !stop.isWanted() && sink.test(messages.get(printed))) {
                     printed++;
                 }
                 int givenBack = taken.settle(printed);
@@ -277,7 +273,7 @@ public final class ConsumeCommand extends OnCluster implements Callable<Integer>
 
     // --- reading without a consumer group
 
-    private void read(ClusterClient client, QueueReading.Start start, MessageSink sink) {
+    private void read(ClusterClient client, QueueReading.Start start, Predicate<ReceivedMessage> sink) {
         try (QueueReading reading = new QueueReading(client, topic, Set.copyOf(tags), start, queue)) {
             lastMessageNanos = System.nanoTime();
             while (consumed < count && !(untilEnd && reading.isFinished())) {
@@ -289,10 +285,10 @@ public final class ConsumeCommand extends OnCluster implements Callable<Integer>
                     continue;
                 }
                 for (ReceivedMessage message : messages.get()) {
-                    if (consumed < count && !sink.take(message)) {
+                    if (consumed < count && !sink.test(message)) {
                         if (common.isPiped()) {
                             return; // The pipe's reader has exited. That is no error, because no message was
-                                    // acknowledged.
+                            // acknowledged.
                         }
                         throw outputLost(Words.format(" after %,d messages", consumed));
                     }
@@ -325,10 +321,7 @@ public final class ConsumeCommand extends OnCluster implements Callable<Integer>
      * Returns the idle timeout. Falls back to {@code --timeout}, which older scripts pass instead of {@code --idle}.
      */
     private Optional<Duration> idle() {
-        if (idle != null) {
-            return Optional.of(idle);
-        }
-        return untilEnd ? Optional.empty() : common.givenTimeout();
+        return idle != null || untilEnd ? Optional.ofNullable(idle) : common.givenTimeout();
     }
 
     /**

@@ -154,7 +154,9 @@ final class LineSource implements AutoCloseable {
     /** Like {@link #next}, but also returns empty lines. */
     Optional<Line> nextOrEmpty() throws IOException {
         try {
-            return again.isPresent() ? takeAgain() : read();
+            Optional<Line> line = again.isPresent() ? again : read();
+            again = Optional.empty();
+            return line;
         } catch (IOException e) {
             throw new IOException(
                     Words.format("line %,d of %s cannot be read: %s", number + 1, name, FileProblem.of(e)), e);
@@ -165,12 +167,6 @@ final class LineSource implements AutoCloseable {
     Optional<Line> coming() throws IOException {
         again = nextOrEmpty();
         return again;
-    }
-
-    private Optional<Line> takeAgain() {
-        Optional<Line> line = again;
-        again = Optional.empty();
-        return line;
     }
 
     void leftOutEmpty() {
@@ -231,11 +227,9 @@ final class LineSource implements AutoCloseable {
                     return END;
                 }
             }
-            if (!skipLineFeed) {
-                return buffer[from];
-            }
+            boolean skip = skipLineFeed && buffer[from] == '\n';
             skipLineFeed = false;
-            if (buffer[from] != '\n') {
+            if (!skip) {
                 return buffer[from];
             }
             from++;

@@ -79,14 +79,9 @@ public final class MessageCommand extends CommandGroup {
         }
 
         private Result search(String wanted) {
+            var request = FindMessagesRequest.newBuilder().setMessageId(wanted).build();
             try (AdminClient admin = common.admin()) {
-                return new MessageFinder(admin, new EachBrokerGroup(common::say))
-                        .find(
-                                admin.groups(),
-                                FindMessagesRequest.newBuilder()
-                                        .setMessageId(wanted)
-                                        .build(),
-                                100);
+                return new MessageFinder(admin, new EachBrokerGroup(common::say)).find(admin.groups(), request, 100);
             }
         }
 
@@ -102,10 +97,7 @@ public final class MessageCommand extends CommandGroup {
             line(text, "group", content.messageGroup().orElse(""));
             line(text, "trace", content.traceParent().orElse(""));
             content.properties().forEach((name, value) -> line(text, "property", name + " = " + value));
-            return text.append(System.lineSeparator())
-                    .append(message.bodyInLine())
-                    .append(System.lineSeparator())
-                    .toString();
+            return text + System.lineSeparator() + message.bodyInLine() + System.lineSeparator();
         }
 
         private static void line(StringBuilder text, String name, String value) {
@@ -148,11 +140,8 @@ public final class MessageCommand extends CommandGroup {
             }
             // An empty name probably comes from an unset script variable, and must not mean all topics.
             CommandFailure.refusedIf("".equals(topic), "the topic name is empty; omit it to search all topics");
-            return page.print(
-                    common,
-                    FindMessagesRequest.newBuilder()
-                            .setTopic(topic == null ? "" : topic)
-                            .setKey(key));
+            var request = FindMessagesRequest.newBuilder().setTopic(topic == null ? "" : topic);
+            return page.print(common, request.setKey(key));
         }
     }
 

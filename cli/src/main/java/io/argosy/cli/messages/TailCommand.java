@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -121,13 +122,8 @@ public final class TailCommand extends OnCluster implements Callable<Integer> {
         String end = "";
         String following = "";
         do {
-            FindMessagesResponse answer = ask(
-                    admin,
-                    group,
-                    request.clone()
-                            .setNewestFirst(true)
-                            .setLimit(wanted - messages.size())
-                            .setNext(following));
+            var page = request.clone().setNewestFirst(true).setLimit(wanted - messages.size());
+            FindMessagesResponse answer = ask(admin, group, page.setNext(following));
             answer.getMessagesList().forEach(found -> messages.add(ShownMessage.of(found, group.name())));
             end = end.isEmpty() ? answer.getEnd() : end;
             following = answer.getNext();
@@ -152,11 +148,7 @@ public final class TailCommand extends OnCluster implements Callable<Integer> {
     }
 
     private void print(PrintFormat chosen, ShownMessage message) {
-        common.output()
-                .item(
-                        "Message",
-                        message,
-                        ShownMessage.FIELDS,
-                        () -> chosen.text(message, !common.isPiped()) + System.lineSeparator());
+        Supplier<String> line = () -> chosen.text(message, !common.isPiped()) + System.lineSeparator();
+        common.output().item("Message", message, ShownMessage.FIELDS, line);
     }
 }

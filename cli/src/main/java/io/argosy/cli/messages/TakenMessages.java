@@ -3,6 +3,7 @@ package io.argosy.cli.messages;
 import io.argosy.client.ArgosyException;
 import io.argosy.client.ReceivedMessage;
 import io.argosy.client.SimpleConsumer;
+import io.argosy.wire.grpc.DaemonThreads;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,11 +24,8 @@ final class TakenMessages implements AutoCloseable {
     static final Duration INVISIBLE = Duration.ofSeconds(30);
 
     private final SimpleConsumer consumer;
-    private final ScheduledExecutorService renewal = Executors.newSingleThreadScheduledExecutor(task -> {
-        Thread thread = new Thread(task, "renewal");
-        thread.setDaemon(true);
-        return thread;
-    });
+    private final ScheduledExecutorService renewal =
+            Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("renewal"));
     /**
      * The unsettled messages. Guarded by {@code this}, as are renewals and acknowledgements, because each renewal
      * invalidates the previous receipt handle.

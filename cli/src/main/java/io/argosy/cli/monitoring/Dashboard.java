@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 
 /**
  * Generates the Grafana dashboard: the key charts at the top, followed by collapsed rows with a chart for every metric.
@@ -93,10 +94,8 @@ final class Dashboard {
                                 metrics.stream().filter(metric -> metric.name().equals(name)))
                         .toList(),
                 panels);
-        Map<String, List<Metric>> rows = new LinkedHashMap<>();
-        ROWS.keySet().forEach(title -> rows.put(title, new ArrayList<>()));
-        metrics.forEach(metric -> rows.getOrDefault(rowOf(metric), List.of()).add(metric));
-        rows.forEach((title, inRow) -> {
+        Map<String, List<Metric>> rows = metrics.stream().collect(Collectors.groupingBy(Dashboard::rowOf));
+        ROWS.keySet().forEach(title -> {
             ObjectNode row = panels.addObject()
                     .put("id", nextId++)
                     .put("type", "row")
@@ -104,7 +103,7 @@ final class Dashboard {
                     .put("collapsed", true);
             position(row, 0, WIDTH, 1);
             y++;
-            place(inRow, row.putArray("panels"));
+            place(rows.getOrDefault(title, List.of()), row.putArray("panels"));
         });
         return dashboard.toPrettyString();
     }
@@ -163,17 +162,11 @@ final class Dashboard {
         if (!metric.isOfGroups()) {
             labels.add(0, "instance");
         }
+        String legend = labels.stream().map(label -> "{{" + label + "}}").collect(Collectors.joining(" "));
         ObjectNode target = targets.addObject()
                 .put("refId", String.valueOf((char) ('A' + targets.size() - 1)))
                 .put("expr", metric.query("job=~\"" + job + "\"", WINDOW))
-                .put(
-                        "legendFormat",
-                        String.join(
-                                        " ",
-                                        labels.stream()
-                                                .map(label -> "{{" + label + "}}")
-                                                .toList())
-                                + (metric.name().endsWith("_max") ? " limit" : ""));
+                .put("legendFormat", legend + (metric.name().endsWith("_max") ? " limit" : ""));
         source(target);
     }
 

@@ -1,6 +1,7 @@
 package io.argosy.cli.output;
 
 import io.argosy.admin.format.Words;
+import io.argosy.wire.grpc.DaemonThreads;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.Optional;
@@ -28,11 +29,8 @@ public final class Progress implements AutoCloseable {
      */
     public Progress(String what, Optional<PrintWriter> terminal) {
         this.what = what;
-        this.reporter = terminal.map(where -> new Thread(() -> report(where), "progress"));
-        reporter.ifPresent(thread -> {
-            thread.setDaemon(true);
-            thread.start();
-        });
+        this.reporter = terminal.map(where -> DaemonThreads.named("progress").newThread(() -> report(where)));
+        reporter.ifPresent(Thread::start);
     }
 
     public void add(long count) {

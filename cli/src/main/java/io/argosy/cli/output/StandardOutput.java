@@ -7,6 +7,7 @@ import io.argosy.admin.format.ControlCharacters;
 import java.io.BufferedWriter;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
+import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.OutputStreamWriter;
@@ -77,12 +78,11 @@ public final class StandardOutput extends PrintWriter {
     }
 
     /** Records the first write failure, which a PrintWriter would hide. */
-    private static final class Target extends OutputStream {
-        private final OutputStream out;
+    private static final class Target extends FilterOutputStream {
         private volatile String failure = "";
 
         Target(OutputStream out) {
-            this.out = out;
+            super(out);
         }
 
         @Override
@@ -100,16 +100,6 @@ public final class StandardOutput extends PrintWriter {
                 }
                 throw e;
             }
-        }
-
-        @Override
-        public void flush() throws IOException {
-            out.flush();
-        }
-
-        @Override
-        public void close() throws IOException {
-            out.close();
         }
     }
 

@@ -9,6 +9,7 @@ import io.argosy.cli.connection.OnCluster;
 import io.argosy.cli.connection.Profile;
 import io.argosy.cli.connection.Profiles;
 import io.argosy.cli.connection.Surroundings;
+import io.argosy.cli.output.OfflineCommand;
 import io.argosy.cli.output.OutputOptions;
 import io.argosy.cli.output.Table;
 import java.nio.file.Files;
@@ -20,7 +21,6 @@ import java.util.Optional;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -48,11 +48,7 @@ public final class ProfileCommand extends CommandGroup {
     }
 
     /** The base class of profile commands that take no connection options. */
-    @Command(mixinStandardHelpOptions = true)
-    abstract static class OnProfiles implements Runnable {
-
-        @Mixin
-        final OutputOptions common = new OutputOptions();
+    abstract static class OnProfiles extends OfflineCommand implements Runnable {
 
         final Profiles profiles() {
             return around(common).requireProfiles();

@@ -3,14 +3,13 @@ package io.argosy.cli.secrets;
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.FileProblem;
 import io.argosy.admin.format.Json;
-import io.argosy.cli.output.OutputOptions;
+import io.argosy.cli.output.OfflineCommand;
 import io.argosy.wire.auth.ClusterSecret;
 import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** {@code argosy cluster secret}: generates a new cluster secret file. */
@@ -20,12 +19,8 @@ import picocli.CommandLine.Option;
             "Generates a cluster secret, which all servers and operators of one cluster share.",
             "Only the current user can read the file. Copy it to every server, and set 'secretFile' to its path."
         },
-        mixinStandardHelpOptions = true,
         footer = "argosy cluster secret --new cluster.secret")
-public final class SecretCommand implements Runnable {
-
-    @Mixin
-    private final OutputOptions common = new OutputOptions();
+public final class SecretCommand extends OfflineCommand implements Runnable {
 
     @Option(
             names = "--new",

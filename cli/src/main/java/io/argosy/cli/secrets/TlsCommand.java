@@ -6,7 +6,7 @@ import io.argosy.admin.FileProblem;
 import io.argosy.admin.format.Json;
 import io.argosy.admin.format.Words;
 import io.argosy.cli.basics.CommandGroup;
-import io.argosy.cli.output.OutputOptions;
+import io.argosy.cli.output.OfflineCommand;
 import io.argosy.wire.access.SettingsRules;
 import io.argosy.wire.tls.Authority;
 import io.argosy.wire.tls.PemFiles;
@@ -16,7 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFileAttributeView;
-import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.security.GeneralSecurityException;
 import java.security.PrivateKey;
 import java.security.SecureRandom;
@@ -25,7 +25,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -41,8 +40,6 @@ public final class TlsCommand extends CommandGroup {
 
     private static final String AUTHORITY = "authority";
     private static final Duration AUTHORITY_VALID = Duration.ofDays(3650);
-
-    private TlsCommand() {}
 
     /**
      * The {@code --out} and {@code --days} options. Reads and writes the certificates and keys in the output directory.
@@ -124,11 +121,7 @@ public final class TlsCommand extends CommandGroup {
                 Files.writeString(fresh, text);
                 PosixFileAttributeView permissions = Files.getFileAttributeView(fresh, PosixFileAttributeView.class);
                 if (permissions != null && !file.toString().endsWith(".key")) {
-                    permissions.setPermissions(Set.of(
-                            PosixFilePermission.OWNER_READ,
-                            PosixFilePermission.OWNER_WRITE,
-                            PosixFilePermission.GROUP_READ,
-                            PosixFilePermission.OTHERS_READ));
+                    permissions.setPermissions(PosixFilePermissions.fromString("rw-r--r--"));
                 }
                 Files.move(fresh, file, StandardCopyOption.REPLACE_EXISTING, StandardCopyOption.ATOMIC_MOVE);
             } finally {
@@ -146,15 +139,11 @@ public final class TlsCommand extends CommandGroup {
                         + " command again to renew certificates or add servers. Servers reload changed certificate"
                         + " files without a restart."
             },
-            mixinStandardHelpOptions = true,
             footer = "argosy tls init --hosts broker1,broker2,broker3")
-    static final class Init implements Runnable {
+    static final class Init extends OfflineCommand implements Runnable {
 
         @Mixin
         private final Folder folder = new Folder();
-
-        @Mixin
-        private final OutputOptions common = new OutputOptions();
 
         @Option(
                 names = "--hosts",
@@ -206,15 +195,11 @@ public final class TlsCommand extends CommandGroup {
                 "The servers accept the certificate only if their client.tlsUsers setting points to the CA"
                         + " certificate."
             },
-            mixinStandardHelpOptions = true,
             footer = "argosy tls client shop --days 90")
-    static final class Client implements Runnable {
+    static final class Client extends OfflineCommand implements Runnable {
 
         @Mixin
         private final Folder folder = new Folder();
-
-        @Mixin
-        private final OutputOptions common = new OutputOptions();
 
         @Parameters(paramLabel = "USER", description = "Name of the user, as passed to 'argosy user create'")
         private String user = "";

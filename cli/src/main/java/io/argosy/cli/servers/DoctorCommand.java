@@ -9,7 +9,7 @@ import io.argosy.admin.format.Look;
 import io.argosy.admin.format.Words;
 import io.argosy.broker.BrokerDoctor;
 import io.argosy.cli.connection.MainOptions;
-import io.argosy.cli.output.OutputOptions;
+import io.argosy.cli.output.OfflineCommand;
 import io.argosy.cli.output.Table;
 import io.argosy.server.doctor.Finding;
 import java.nio.file.Files;
@@ -21,7 +21,6 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** {@code argosy doctor}: checks whether this machine is suitable for a broker, and suggests fixes. */
@@ -33,9 +32,8 @@ import picocli.CommandLine.Option;
                     + " the disk, addresses and certificates. The command changes nothing. Exits with code 5 if"
                     + " it finds a problem. Recommendations do not affect the exit code."
         },
-        mixinStandardHelpOptions = true,
         footer = "argosy doctor --config broker.yaml")
-public final class DoctorCommand implements Callable<Integer> {
+public final class DoctorCommand extends OfflineCommand implements Callable<Integer> {
 
     private static final Fields<Finding> CHECKS = new Fields<Finding>()
             .both("CHECK", "check", Finding::check)
@@ -44,9 +42,6 @@ public final class DoctorCommand implements Callable<Integer> {
             .both("SHOULD BE", "wanted", Finding::wanted, Look.PLAIN.broken())
             .said("why", Finding::why)
             .said("fix", Finding::fix);
-
-    @Mixin
-    private final OutputOptions common = new OutputOptions();
 
     @Option(names = "--config", paramLabel = "FILE", description = "Configuration file of the broker")
     private @Nullable Path config;

@@ -54,8 +54,6 @@ import picocli.CommandLine.Parameters;
         footer = {"argosy acl grant shop publish topic:orders", "argosy acl list"})
 public final class AclCommand extends CommandGroup {
 
-    private AclCommand() {}
-
     /** The arguments that identify a permission: user, action and resource. */
     static final class Which {
 
@@ -278,28 +276,29 @@ public final class AclCommand extends CommandGroup {
             Set<String> commands = new LinkedHashSet<>();
             Set<String> crossing = new LinkedHashSet<>();
             missing.forEach(right -> command(right).ifPresent((own.has(right) ? commands : crossing)::add));
+            var items = missing.stream()
+                    .map(right -> FIELDS.json(right).put("otherNamespace", !own.has(right)))
+                    .toList();
             common.output()
                     .list(
                             "MissingRight",
-                            missing.stream()
-                                    .map(right -> FIELDS.json(right).put("otherNamespace", !own.has(right)))
-                                    .toList(),
-                            () -> Table.of(FIELDS, missing)
-                                    + block(commands)
-                                    + (crossing.isEmpty()
-                                            ? ""
-                                            : block(Stream.concat(
-                                                            Stream.of(
-                                                                    "these permissions are in a namespace where the user has no permissions yet: ask the"
-                                                                            + " owners of the namespace before you grant them"),
-                                                            crossing.stream())
-                                                    .map(line -> "# " + line)
-                                                    .toList())));
+                            items,
+                            () -> Table.of(FIELDS, missing) + block(commands) + commented(crossing));
         }
 
         private static String block(Collection<String> lines) {
             String newline = System.lineSeparator();
             return lines.isEmpty() ? "" : newline + String.join(newline, lines) + newline;
+        }
+
+        /** Prints the grants for other namespaces as shell comments, below a warning. */
+        private static String commented(Collection<String> commands) {
+            String warning = "these permissions are in a namespace where the user has no permissions yet: ask the"
+                    + " owners of the namespace before you grant them";
+            Stream<String> lines = Stream.concat(Stream.of(warning), commands.stream());
+            return commands.isEmpty()
+                    ? ""
+                    : block(lines.map(line -> "# " + line).toList());
         }
 
         private static final Fields<MissingRight> FIELDS = new Fields<MissingRight>()
@@ -341,12 +340,7 @@ public final class AclCommand extends CommandGroup {
      * @param sinceMillis the time since which every responding replica has been tracking
      * @param incomplete whether a replica's list has overflowed
      */
-    record Counted(List<MissingRight> rights, boolean whole, long sinceMillis, boolean incomplete) {
-
-        Counted {
-            rights = List.copyOf(rights);
-        }
-    }
+    record Counted(List<MissingRight> rights, boolean whole, long sinceMillis, boolean incomplete) {}
 
     /** Returns whether the client used an access key that belongs to no user. */
     static boolean isOfUnknownKey(MissingRight right) {

@@ -11,7 +11,6 @@ import io.argosy.cli.connection.OnEachGroup;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.ChangeNote;
-import io.argosy.proto.v1.ChangeOutcome;
 import io.argosy.proto.v1.ListChangesRequest;
 import io.argosy.proto.v1.ListChangesResponse;
 import io.argosy.proto.v1.NoteKind;
@@ -180,14 +179,13 @@ public final class AuditCommand extends CommandGroup {
             List<NotedChange> changes = new ArrayList<>();
             boolean more = true;
             while (more && changes.size() < count) {
+                long before =
+                        changes.isEmpty() ? 0 : changes.get(changes.size() - 1).getNumber();
                 ListChangesRequest request = ListChangesRequest.newBuilder()
                         .setSinceMillis(sinceMillis)
                         .setLimit(Math.min(PAGE, count - changes.size()))
                         .addAllKinds(kind.told())
-                        .setBefore(
-                                changes.isEmpty()
-                                        ? 0
-                                        : changes.get(changes.size() - 1).getNumber())
+                        .setBefore(before)
                         .build();
                 ListChangesResponse page = admin.ask(where, stub -> stub.listChanges(request));
                 changes.addAll(page.getChangesList());
@@ -211,22 +209,18 @@ public final class AuditCommand extends CommandGroup {
          * Returns the event's outcome. It is unknown if, for example, the replica stopped while applying the change.
          */
         private static String outcome(NotedChange change) {
-            switch (change.getNote().getKind()) {
-                case NOTE_KIND_READ -> {
-                    return "done";
+            AdminCode code = change.getOutcome().getCode();
+            return switch (change.getNote().getKind()) {
+                case NOTE_KIND_READ -> "done";
+                case NOTE_KIND_REFUSED, NOTE_KIND_LOGIN -> "refused";
+                case NOTE_KIND_CHANGE, NOTE_KIND_RIGHTS, UNRECOGNIZED -> {
+                    boolean unknown =
+                            code == AdminCode.ADMIN_CODE_UNKNOWN_OUTCOME || code == AdminCode.ADMIN_CODE_INTERNAL;
+                    yield unknown || !change.hasOutcome()
+                            ? "unknown"
+                            : code == AdminCode.ADMIN_CODE_OK ? "done" : "refused";
                 }
-                case NOTE_KIND_REFUSED, NOTE_KIND_LOGIN -> {
-                    return "refused";
-                }
-                case NOTE_KIND_CHANGE, NOTE_KIND_RIGHTS, UNRECOGNIZED -> {}
-            }
-            ChangeOutcome outcome = change.getOutcome();
-            if (!change.hasOutcome()
-                    || outcome.getCode() == AdminCode.ADMIN_CODE_UNKNOWN_OUTCOME
-                    || outcome.getCode() == AdminCode.ADMIN_CODE_INTERNAL) {
-                return "unknown";
-            }
-            return outcome.getCode() == AdminCode.ADMIN_CODE_OK ? "done" : "refused";
+            };
         }
     }
 }

@@ -14,10 +14,8 @@ import io.argosy.proto.v1.ClientInfo;
 import io.argosy.proto.v1.ClusterSettings;
 import io.argosy.wire.name.Namespaces;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -42,8 +40,6 @@ public final class NamespaceCommand extends CommandGroup {
 
     /** The maximum number of clients named in an error message. */
     private static final int NAMED_MAX = 5;
-
-    private NamespaceCommand() {}
 
     /** The arguments shared by {@code namespace create} and {@code namespace delete}. */
     static final class Which {
@@ -170,10 +166,9 @@ public final class NamespaceCommand extends CommandGroup {
                 clients = ClientCommand.connected(admin, new EachBrokerGroup(common::say)).stream()
                         .map(ClientInfo::getNamespace)
                         .filter(name -> !name.isEmpty())
-                        .collect(Collectors.groupingBy(name -> name, TreeMap::new, Collectors.counting()));
+                        .collect(Collectors.groupingBy(name -> name, Collectors.counting()));
             }
-            TreeSet<String> names = new TreeSet<>(Comparator.naturalOrder());
-            names.addAll(settings.getNamespacesList());
+            TreeSet<String> names = new TreeSet<>(settings.getNamespacesList());
             names.addAll(clients.keySet());
             List<Row> rows = names.stream()
                     .map(name ->

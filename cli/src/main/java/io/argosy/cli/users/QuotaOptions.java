@@ -33,13 +33,9 @@ final class QuotaOptions {
                     return limit;
                 }
             } catch (NumberFormatException e) {
-                throw problem(text);
+                // Reported below, like a number that is out of range.
             }
-            throw problem(text);
-        }
-
-        private static TypeConversionException problem(String text) {
-            return new TypeConversionException(
+            throw new TypeConversionException(
                     "invalid quota '" + text + "': use a number above 0, or '" + NONE + "' to remove the quota");
         }
     }

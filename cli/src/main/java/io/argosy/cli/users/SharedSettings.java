@@ -117,16 +117,12 @@ final class SharedSettings {
                                     + " --secret-file names the secret file of this cluster"));
             SecretKeeper next = SecretKeeper.fresh(random);
             for (User.Builder user : settings.getUsersBuilderList()) {
-                List<ByteString> secrets = user.getSecretsList().stream()
-                        .map(secret -> next.seal(
-                                before.open(secret)
-                                        .orElseThrow(
-                                                () -> CommandFailure.refused(
-                                                        "a secret of user '" + user.getName()
-                                                                + "' cannot be decrypted: give the user a new secret, or delete the user")),
-                                random))
-                        .toList();
-                user.clearSecrets().addAllSecrets(secrets);
+                for (int i = 0; i < user.getSecretsCount(); i++) {
+                    byte[] secret = before.open(user.getSecrets(i))
+                            .orElseThrow(() -> CommandFailure.refused("a secret of user '" + user.getName()
+                                    + "' cannot be decrypted: give the user a new secret, or delete the user"));
+                    user.setSecrets(i, next.seal(secret, random));
+                }
             }
             settings.clearLockedKeys().addAllLockedKeys(next.lockedWith(cluster.newest(), random));
         }
@@ -345,12 +341,10 @@ final class SharedSettings {
                 .flatMap(part -> part.table.stream())
                 .findFirst();
         SettingsTable table = (replace ? own : newest(parts))
-                .orElseThrow(
-                        () -> silent.stream()
-                                .findFirst()
-                                .orElseGet(
-                                        () -> CommandFailure.refused(
-                                                "there are no users and permissions yet; create a user first with 'argosy user create'")));
+                .orElseThrow(() -> silent.isEmpty()
+                        ? CommandFailure.refused(
+                                "there are no users and permissions yet; create a user first with 'argosy user create'")
+                        : silent.get(0));
         int era = parts.stream()
                 .flatMap(part -> part.table.stream())
                 .mapToInt(each -> each.getStamp().getEra())
@@ -375,12 +369,13 @@ final class SharedSettings {
                     "another command changed the users and permissions at the same time: try again");
         }
         if (replace) {
-            bringTo(
-                    parts.stream()
-                            .map(Part::group)
-                            .filter(group -> !group.name().equals(next.name()))
-                            .toList(),
-                    moved);
+            List<Group> others = parts.stream()
+                    .map(Part::group)
+                    .filter(group -> !group.name().equals(next.name()))
+                    .toList();
+            // Written in parallel, so that the timeouts of leaderless groups do not add up.
+            admin.atOnce(others, group -> problem(group, moved))
+                    .forEach(answer -> answer.get().ifPresent(common::say));
         }
         awaitCopies(stamp);
     }
@@ -398,16 +393,6 @@ final class SharedSettings {
             }
             return bring(next, moved, OptionalLong.empty());
         }
-    }
-
-    /**
-     * Writes the settings to the other broker groups in parallel, so that the timeouts of leaderless groups do not add
-     * up.
-     */
-    private void bringTo(List<Group> others, SettingsTable moved) {
-        admin.atOnce(others, group -> problem(group, moved)).stream()
-                .flatMap(answer -> answer.get().stream())
-                .forEach(common::say);
     }
 
     private Optional<String> problem(Group group, SettingsTable moved) {
@@ -499,12 +484,10 @@ final class SharedSettings {
                 && late.stream()
                         .anyMatch(said ->
                                 said.replica().connected() || said.answer().isPresent()));
+        List<String> addresses =
+                late.stream().map(said -> said.replica().clientAddress()).toList();
         common.say("note: the change was applied, but these replicas have not confirmed it yet: "
-                + String.join(
-                        ", ",
-                        late.stream()
-                                .map(said -> said.replica().clientAddress())
-                                .toList()));
+                + String.join(", ", addresses));
     }
 
     /** Queries all broker groups in parallel, and returns the responses of all their replicas. */

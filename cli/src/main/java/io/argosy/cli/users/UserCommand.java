@@ -35,6 +35,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -71,8 +72,6 @@ public final class UserCommand extends CommandGroup {
 
     private static final String REMOTING_ADMIN =
             "Whether the user's operator permissions also apply to remoting tools such as mqadmin";
-
-    private UserCommand() {}
 
     /** The {@code --secret-from} option, which supplies a user's secret instead of generating one. */
     static final class GivenSecret {
@@ -136,8 +135,7 @@ public final class UserCommand extends CommandGroup {
         @Override
         public void run() {
             CommandFailure.usageIf(SettingsRules.nameProblem(name));
-            String secret = given.get(common);
-            bring(common, secret, given, editing -> {
+            storeSecret(common, name, given, (editing, secret) -> {
                 int at = find(editing.settings.build(), name);
                 if (at >= 0 && editing.hasSealed(editing.settings.getUsers(at))) {
                     return;
@@ -150,19 +148,20 @@ public final class UserCommand extends CommandGroup {
                         .setName(name)
                         .setSuperuser(superuser)
                         .setRemotingAdminDisabled(!remotingAdmin)
-                        .addSecrets(editing.seal(secret.getBytes(StandardCharsets.UTF_8))));
+                        .addSecrets(editing.seal(secret)));
             });
-            print(common, name, secret, given);
         }
     }
 
     /**
-     * Applies an edit that stores a secret. If the outcome is unknown, the error includes a generated secret, because
-     * it cannot be retrieved later.
+     * Reads or generates a secret, stores it with {@code edit}, and prints the credentials. If the outcome is unknown,
+     * the error includes a generated secret, because the change may still take effect.
      */
-    private static void bring(CommonOptions common, String secret, GivenSecret given, SharedSettings.Edit edit) {
+    private static void storeSecret(
+            CommonOptions common, String name, GivenSecret given, BiConsumer<SharedSettings.Editing, byte[]> edit) {
+        String secret = given.get(common);
         try {
-            SharedSettings.change(common, edit);
+            SharedSettings.change(common, editing -> edit.accept(editing, secret.getBytes(StandardCharsets.UTF_8)));
         } catch (CommandFailure e) {
             if (given.isGiven() || !e.isOutcomeUnknown()) {
                 throw e;
@@ -172,9 +171,7 @@ public final class UserCommand extends CommandGroup {
                     e.getMessage() + ". The change may still take effect; in that case, the new secret key is "
                             + secret);
         }
-    }
 
-    private static void print(CommonOptions common, String name, String secret, GivenSecret given) {
         ObjectNode body = Json.object().put("name", name);
         if (!given.isGiven()) {
             body.put("secret", secret);
@@ -316,24 +313,26 @@ public final class UserCommand extends CommandGroup {
 
         @Override
         public void run() {
-            Boolean off = disabled;
-            Boolean all = superuser;
-            Boolean remoting = remotingAdmin;
+
             OptionalLong since = certificatesSince == null
                     ? OptionalLong.empty()
                     : OptionalLong.of(seconds(certificatesSince).toEpochMilli());
             CommandFailure.usageIf(
-                    off == null && all == null && remoting == null && since.isEmpty() && quotas.isEmpty(),
+                    disabled == null
+                            && superuser == null
+                            && remotingAdmin == null
+                            && since.isEmpty()
+                            && quotas.isEmpty(),
                     "nothing to change: specify --disabled, --superuser, --remoting-admin, --certificates-since or a quota");
             alter(common, name, user -> {
-                if (off != null) {
-                    user.setDisabled(off);
+                if (disabled != null) {
+                    user.setDisabled(disabled);
                 }
-                if (all != null) {
-                    user.setSuperuser(all);
+                if (superuser != null) {
+                    user.setSuperuser(superuser);
                 }
-                if (remoting != null) {
-                    user.setRemotingAdminDisabled(!remoting);
+                if (remotingAdmin != null) {
+                    user.setRemotingAdminDisabled(!remotingAdmin);
                 }
                 since.ifPresent(user::setCertificatesSinceMillis);
                 quotas.changeIn(user);
@@ -378,8 +377,7 @@ public final class UserCommand extends CommandGroup {
                 });
                 return;
             }
-            String secret = given.get(common);
-            bring(common, secret, given, editing -> {
+            storeSecret(common, name, given, (editing, secret) -> {
                 int at = at(editing.settings.build(), name);
                 User.Builder user = editing.settings.getUsersBuilder(at);
                 if (editing.hasSealed(editing.settings.getUsers(at))) {
@@ -390,9 +388,8 @@ public final class UserCommand extends CommandGroup {
                             + "' already has two secrets. Switch its clients to the newer secret, then revoke the older"
                             + " secret with 'argosy user secret " + name + " --end'");
                 }
-                user.addSecrets(editing.seal(secret.getBytes(StandardCharsets.UTF_8)));
+                user.addSecrets(editing.seal(secret));
             });
-            print(common, name, secret, given);
         }
     }
 

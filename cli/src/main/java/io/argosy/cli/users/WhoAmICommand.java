@@ -33,12 +33,9 @@ final class WhoAmICommand extends OnCluster implements Runnable {
         StringBuilder text = new StringBuilder(caller.getUser());
         text.append(caller.getGrantsCount() == 0 ? " has no permissions" : " may")
                 .append(newline);
-        caller.getGrantsList()
-                .forEach(grant -> text.append("  ")
-                        .append(AclCommand.action(grant.getAction()))
-                        .append(' ')
-                        .append(grant.getResource())
-                        .append(newline));
+        for (var grant : caller.getGrantsList()) {
+            text.append("  " + AclCommand.action(grant.getAction()) + " " + grant.getResource() + newline);
+        }
         return text.toString();
     }
 }
