@@ -192,10 +192,7 @@ final class MembershipCommands {
 
         @Override
         protected void run(AdminClient admin, Group group) {
-            FlushMode asked = switch (mode) {
-                case fsync -> FlushMode.FLUSH_MODE_FSYNC;
-                case async -> FlushMode.FLUSH_MODE_ASYNC;
-            };
+            FlushMode asked = mode == Mode.fsync ? FlushMode.FLUSH_MODE_FSYNC : FlushMode.FLUSH_MODE_ASYNC;
             GroupReplicas.flush(admin, group, asked);
             common.tell("FlushChanged", Json.object().put("flush", mode.name()), "flush mode is now " + mode);
         }

@@ -5,7 +5,6 @@ import io.argosy.admin.CommandFailure;
 import io.argosy.admin.change.GroupReplicas;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.proto.v1.AddLearner;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -36,19 +35,6 @@ final class NewReplica {
         return beside(0);
     }
 
-    String client() {
-        return client == null ? beside(-1) : client;
-    }
-
-    String admin() {
-        return admin == null ? beside(1) : admin;
-    }
-
-    /** Returns the value of {@code --admin}, or empty if the admin address is derived from the peer address. */
-    Optional<String> givenAdmin() {
-        return Optional.ofNullable(admin);
-    }
-
     /** Returns the peer address with the given offset added to its port. */
     String beside(int ports) {
         int colon = peer.lastIndexOf(':');
@@ -63,12 +49,12 @@ final class NewReplica {
     }
 
     /** Adds this replica to the broker group as a learner. */
-    void addTo(AdminClient client, Group group, int id) {
+    void addTo(AdminClient cluster, Group group, int id) {
         var learner = AddLearner.newBuilder()
                 .setReplicaId(id)
                 .setPeerAddress(peer())
-                .setClientAddress(client())
-                .setAdminAddress(admin());
-        GroupReplicas.add(client, group, learner.build(), givenAdmin().isPresent(), () -> beside(-1));
+                .setClientAddress(client == null ? beside(-1) : client)
+                .setAdminAddress(admin == null ? beside(1) : admin);
+        GroupReplicas.add(cluster, group, learner.build(), admin != null, () -> beside(-1));
     }
 }

@@ -287,8 +287,8 @@ public final class ConsumeCommand extends OnCluster implements Callable<Integer>
                 for (ReceivedMessage message : messages.get()) {
                     if (consumed < count && !sink.test(message)) {
                         if (common.isPiped()) {
-                            return; // The pipe's reader has exited. That is no error, because no message was
-                            // acknowledged.
+                            // The pipe's reader has exited. That is no error, because no message was acknowledged.
+                            return;
                         }
                         throw outputLost(Words.format(" after %,d messages", consumed));
                     }

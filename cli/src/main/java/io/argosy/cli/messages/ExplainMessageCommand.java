@@ -54,16 +54,10 @@ final class ExplainMessageCommand extends OnCluster implements Callable<Integer>
         Message message = ShownMessage.parse(told.life().getMessage());
         Content content = Content.of(message, told.life().getLacks());
         StringBuilder text = new StringBuilder();
-        line(
-                text,
-                message.getSystemProperties().getMessageId()
-                        + (content.keys().isEmpty() ? "" : "  key " + String.join(", ", content.keys())));
-        line(
-                text,
-                "sent " + content.bornAt() + " by " + content.bornHost().orElse("")
-                        + content.traceParent()
-                                .map(parent -> ", trace " + parent)
-                                .orElse(""));
+        String keys = content.keys().isEmpty() ? "" : "  key " + String.join(", ", content.keys());
+        String trace = content.traceParent().map(parent -> ", trace " + parent).orElse("");
+        line(text, message.getSystemProperties().getMessageId() + keys);
+        line(text, "sent " + content.bornAt() + " by " + content.bornHost().orElse("") + trace);
         line(text, "");
         told.life()
                 .getEventsList()

@@ -41,11 +41,8 @@ public final class Screen {
             drawn.append(line).append(REST_OF_LINE_EMPTY).append(System.lineSeparator());
         }
         if (lines.size() > room) {
-            drawn.append("... and ")
-                    .append(lines.size() - Math.max(1, room - 1))
-                    .append(" more lines")
-                    .append(REST_OF_LINE_EMPTY)
-                    .append(System.lineSeparator());
+            drawn.append("... and " + (lines.size() - Math.max(1, room - 1)) + " more lines");
+            drawn.append(REST_OF_LINE_EMPTY).append(System.lineSeparator());
         }
         terminal.print(drawn.append(REST_EMPTY));
         terminal.flush();
