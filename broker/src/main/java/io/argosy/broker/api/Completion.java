@@ -10,4 +10,16 @@ public interface Completion<R> extends PendingRequest {
 
     /** Ends the request successfully. The handler encodes the result before this method returns. */
     void complete(R result);
+
+    /**
+     * Ends the request successfully unless it is cancelled, and returns whether the response was sent. A handler whose
+     * encoding takes time overrides this method to check for a cancellation after it has encoded the result.
+     */
+    default boolean completeUnlessCancelled(R result) {
+        if (cancelled()) {
+            return false;
+        }
+        complete(result);
+        return true;
+    }
 }

@@ -414,9 +414,8 @@ final class ReceiveCall implements LiveTerm.Waiter {
                 messages.add(delivered(handOut.slices().get(i), message));
             }
         }
-        boolean reaches = !messages.isEmpty() && !completion.cancelled();
+        boolean reaches = !messages.isEmpty() && completion.completeUnlessCancelled(messages);
         if (reaches) {
-            completion.complete(messages);
             consuming.parts().liveness().took(clientId, messages.size());
         }
         memory.giveBack();

@@ -45,11 +45,11 @@ final class ConsumerFields {
         return Duration.ofMillis(seconds * 1000 + duration.getNanos() / 1_000_000);
     }
 
-    /** Sends the status and the messages. It encodes all of them first, so that a corrupt message can fail the call. */
-    static void send(ResponseSink sink, ByteString status, List<DeliveredMessage> messages, DeliveryEncoder encoder) {
-        List<ByteString> responses = new ArrayList<>(messages.size());
+    /** Returns the responses for the status and the messages, in a list to which the caller adds the last response. */
+    static List<ByteString> responses(ByteString status, List<DeliveredMessage> messages, DeliveryEncoder encoder) {
+        List<ByteString> responses = new ArrayList<>(messages.size() + 2);
+        responses.add(status);
         messages.forEach(message -> responses.add(encoder.response(message.bytes(), message.facts())));
-        sink.next(status);
-        responses.forEach(sink::next);
+        return responses;
     }
 }

@@ -57,12 +57,13 @@ public record LeaseHandlers(MessageLeases leases, DeliveryEncoder encoder, Insta
                 request.getAttemptId());
         // Clients expect this order: status, messages, delivery timestamp.
         leases.receive(context, decoded, sink.streaming(messages -> {
-            ConsumerFields.send(sink, RECEIVE_OK, messages, encoder);
+            List<ByteString> responses = ConsumerFields.responses(RECEIVE_OK, messages, encoder);
             Timestamp now = ProtoTimes.toProto(Instant.ofEpochMilli(clock.millis()));
-            sink.next(ReceiveMessageResponse.newBuilder()
+            responses.add(ReceiveMessageResponse.newBuilder()
                     .setDeliveryTimestamp(now)
                     .build()
                     .toByteString());
+            return responses;
         }));
     }
 

@@ -1,5 +1,6 @@
 package io.argosy.broker.protocol.rocketmq;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageOrBuilder;
 import com.google.protobuf.Timestamp;
 import io.argosy.broker.api.CallContext;
@@ -25,6 +26,7 @@ import io.argosy.proto.v2.QueryOffsetResponse;
 import io.argosy.proto.v2.UpdateOffsetRequest;
 import io.argosy.proto.v2.UpdateOffsetResponse;
 import io.argosy.wire.protocol.Statuses;
+import java.util.List;
 import java.util.OptionalLong;
 
 /** Translates the gRPC methods of consumers that read by offset to {@link QueueReads} and {@link Offsets}. */
@@ -44,14 +46,17 @@ public record PullHandlers(QueueReads reads, Offsets offsets, DeliveryEncoder en
                 ConsumerFields.batchSize(request.getBatchSize(), context, ConsumerFields.BATCH_MAX),
                 ConsumerFields.waitMax(request.hasLongPollingTimeout(), request.getLongPollingTimeout()),
                 isRemoting(request) ? PullMode.REMOTING_CONSUMER : mode);
-        reads.pull(context, decoded, sink.streaming(result -> send(sink, result)));
+        reads.pull(context, decoded, sink.streaming(this::responses));
     }
 
-    private void send(ResponseSink sink, PullResult result) {
+    private List<ByteString> responses(PullResult result) {
         PullMessageResponse.Builder response = PullMessageResponse.newBuilder();
         response.setStatus(result.error().map(ErrorStatuses::of).orElse(Statuses.OK));
-        ConsumerFields.send(sink, response.build().toByteString(), result.messages(), encoder);
-        sink.next(response.clear().setNextOffset(result.nextOffset()).build().toByteString());
+        List<ByteString> responses =
+                ConsumerFields.responses(response.build().toByteString(), result.messages(), encoder);
+        responses.add(
+                response.clear().setNextOffset(result.nextOffset()).build().toByteString());
+        return responses;
     }
 
     public void updateOffset(CallContext context, UpdateOffsetRequest request, ResponseSink sink) {

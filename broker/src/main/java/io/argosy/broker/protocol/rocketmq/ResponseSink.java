@@ -9,7 +9,6 @@ import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.Status;
 import io.argosy.wire.protocol.Statuses;
 import java.util.List;
-import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
@@ -40,11 +39,11 @@ public interface ResponseSink extends PendingRequest {
 
     /** Returns a completion that ends this call with the one response that the encoder builds from the result. */
     default <R> Completion<R> unary(Function<R, MessageLite> encoder) {
-        return streaming(result -> next(encoder.apply(result).toByteString()));
+        return streaming(result -> List.of(encoder.apply(result).toByteString()));
     }
 
-    /** Returns a completion that lets the writer send the result with {@link #next}, and then ends this call. */
-    default <R> Completion<R> streaming(Consumer<R> writer) {
-        return new EncodingCompletion<>(this, writer);
+    /** Returns a completion that ends this call with the responses that the encoder builds from the result. */
+    default <R> Completion<R> streaming(Function<R, List<ByteString>> encoder) {
+        return new EncodingCompletion<>(this, encoder);
     }
 }

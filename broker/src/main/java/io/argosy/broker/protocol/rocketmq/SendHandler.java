@@ -32,8 +32,7 @@ public record SendHandler(Publisher publisher) implements LeaderCall {
         try {
             SendRequest request = decode(context, bytes);
             boolean tellsQueues = request.senderId() != 0;
-            publisher.send(
-                    context, request, sink.streaming(result -> sink.next(SendResponses.of(result, tellsQueues))));
+            publisher.send(context, request, sink.streaming(result -> List.of(SendResponses.of(result, tellsQueues))));
         } catch (IOException e) {
             sink.reject(ErrorCode.MESSAGE_CORRUPTED, "the request is truncated or is not valid protobuf");
         } catch (BrokerError error) {

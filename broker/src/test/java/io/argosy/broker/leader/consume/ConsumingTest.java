@@ -11,6 +11,8 @@ import io.argosy.broker.leader.core.WorkingMemory;
 import io.argosy.broker.leader.leases.ConsumeConfig;
 import io.argosy.broker.leader.leases.HeldMessages;
 import io.argosy.broker.leader.leases.Subscription;
+import io.argosy.broker.protocol.rocketmq.LeaseHandlers;
+import io.argosy.broker.state.message.DeliveryEncoder;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.FilterExpression;
 import io.argosy.proto.v2.FilterType;
@@ -26,6 +28,7 @@ import io.argosy.proto.v2.UpdateOffsetRequest;
 import io.argosy.proto.v2.UpdateOffsetResponse;
 import io.argosy.raft.RaftNode;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -405,6 +408,26 @@ class ConsumingTest {
         assertThat(cancelled.answered()).isFalse();
         assertThat(next.ids()).containsExactly("M0-0", "M0-1");
         assertThat(next.attempt(0)).isEqualTo(1);
+    }
+
+    @Test
+    void aCancellationDuringEncodingUndoesTheLeases() {
+        f.publish(0, 2);
+        Sink cancelled = new Sink();
+        // The handler reads the clock when it encodes the last part of the response.
+        LeaseHandlers handlers = new LeaseHandlers(f.consuming.leases(), new DeliveryEncoder("host"), () -> {
+            cancelled.cancel();
+            return Instant.EPOCH;
+        });
+        handlers.receive(f.client("c1"), receive("g").build(), cancelled);
+        f.loop.settle();
+
+        Sink next = f.call("c2", receive("g"));
+
+        assertThat(next.answered()).isTrue();
+        assertThat(next.ids()).containsExactly("M0-0", "M0-1");
+        assertThat(next.attempt(0)).isEqualTo(1);
+        assertThat(cancelled.responses).isEmpty();
     }
 
     /** As after a broken stream between replicas: the first answer finds that its call is over. */
