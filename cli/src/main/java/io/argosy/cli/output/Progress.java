@@ -66,7 +66,7 @@ public final class Progress implements AutoCloseable {
             Thread.currentThread().interrupt();
         }
         if (width > 0) {
-            terminal.print("\r ".repeat(width) + "\r");
+            terminal.print("\r" + " ".repeat(width) + "\r");
             terminal.flush();
         }
     }
