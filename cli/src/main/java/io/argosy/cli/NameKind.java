@@ -7,7 +7,7 @@ import io.argosy.cli.connection.CommonOptions;
 import io.argosy.cli.connection.MainOptions;
 import io.argosy.cli.connection.Profiles;
 import io.argosy.client.ArgosyException;
-import io.argosy.client.internal.BrokerGroupAdmin.ListedGroup;
+import io.argosy.client.internal.admin.BrokerGroupAdmin.ListedGroup;
 import io.argosy.proto.v1.TopicInfo;
 import io.argosy.wire.name.ResourceNames;
 import java.time.Duration;

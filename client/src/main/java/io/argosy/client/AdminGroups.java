@@ -1,7 +1,7 @@
 package io.argosy.client;
 
-import io.argosy.client.internal.BrokerGroupAdmin.ListedGroup;
-import io.argosy.client.internal.NewestSettings;
+import io.argosy.client.internal.admin.BrokerGroupAdmin.ListedGroup;
+import io.argosy.client.internal.admin.NewestSettings;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.ClientInfo;
 import io.argosy.proto.v1.ConfigureGroupRequest;

@@ -1,8 +1,8 @@
 package io.argosy.client;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.argosy.client.internal.BrokerGroupAdmin;
-import io.argosy.client.internal.LettersLeft;
+import io.argosy.client.internal.admin.BrokerGroupAdmin;
+import io.argosy.client.internal.admin.LettersLeft;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.DeadLetter;
 import io.argosy.proto.v1.FindMessagesRequest;

@@ -2,8 +2,8 @@ package io.argosy.client;
 
 import com.google.protobuf.Message;
 import io.argosy.client.internal.AdminCalls;
-import io.argosy.client.internal.BrokerGroupAdmin;
 import io.argosy.client.internal.Callbacks;
+import io.argosy.client.internal.admin.BrokerGroupAdmin;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.GroupView;
 import io.argosy.proto.v1.ReplicaView;

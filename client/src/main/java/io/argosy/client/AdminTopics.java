@@ -2,9 +2,9 @@ package io.argosy.client;
 
 import static java.util.Objects.requireNonNull;
 
-import io.argosy.client.internal.BrokerGroupAdmin;
-import io.argosy.client.internal.BrokerGroupAdmin.ListedTopic;
-import io.argosy.client.internal.TopicChange;
+import io.argosy.client.internal.admin.BrokerGroupAdmin;
+import io.argosy.client.internal.admin.BrokerGroupAdmin.ListedTopic;
+import io.argosy.client.internal.admin.TopicChange;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.AlterTopicRequest;
 import io.argosy.proto.v1.AlterTopicResponse;

@@ -5,7 +5,7 @@ import io.argosy.client.ClusterDescription;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.ClusterDescription.Replica;
 import io.argosy.client.internal.AdminCalls;
-import io.argosy.client.internal.BrokerGroupAdmin;
+import io.argosy.client.internal.admin.BrokerGroupAdmin;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.AdminGrpc.AdminBlockingStub;

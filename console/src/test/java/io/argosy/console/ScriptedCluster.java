@@ -25,7 +25,7 @@ import io.argosy.admin.query.Query;
 import io.argosy.admin.query.Report;
 import io.argosy.admin.query.ShownMessage;
 import io.argosy.client.ClusterDescription;
-import io.argosy.client.internal.BrokerGroupAdmin.ListedTopic;
+import io.argosy.client.internal.admin.BrokerGroupAdmin.ListedTopic;
 import io.argosy.proto.v1.AccessMode;
 import io.argosy.proto.v1.ClientEnd;
 import io.argosy.proto.v1.ClientInfo;

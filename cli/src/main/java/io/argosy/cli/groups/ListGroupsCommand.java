@@ -16,7 +16,7 @@ import io.argosy.cli.connection.OnCluster;
 import io.argosy.cli.output.Screen;
 import io.argosy.cli.output.Table;
 import io.argosy.cli.output.Watching;
-import io.argosy.client.internal.BrokerGroupAdmin.ListedGroup;
+import io.argosy.client.internal.admin.BrokerGroupAdmin.ListedGroup;
 import io.argosy.proto.v1.GroupFigures;
 import io.argosy.wire.name.ResourceNames;
 import java.time.Duration;

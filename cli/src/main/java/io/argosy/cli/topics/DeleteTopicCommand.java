@@ -12,7 +12,7 @@ import io.argosy.admin.query.Deleted;
 import io.argosy.cli.basics.Confirmation;
 import io.argosy.cli.connection.OnEachGroup;
 import io.argosy.client.ClusterDescription.Group;
-import io.argosy.client.internal.BrokerGroupAdmin;
+import io.argosy.client.internal.admin.BrokerGroupAdmin;
 import io.argosy.proto.v1.DeleteTopicRequest;
 import io.argosy.proto.v1.DeleteTopicResponse;
 import io.argosy.proto.v1.DescribeTopicResponse;

@@ -8,7 +8,7 @@ import io.argosy.admin.query.ListDeleted;
 import io.argosy.admin.query.ListTopics;
 import io.argosy.admin.query.Listing;
 import io.argosy.cli.connection.OnEachGroup;
-import io.argosy.client.internal.BrokerGroupAdmin.ListedTopic;
+import io.argosy.client.internal.admin.BrokerGroupAdmin.ListedTopic;
 import io.argosy.proto.v1.TopicFigures;
 import java.util.Comparator;
 import java.util.function.ToLongFunction;

@@ -9,7 +9,7 @@ import io.argosy.admin.format.Words;
 import io.argosy.admin.query.Deleted;
 import io.argosy.admin.query.TopicPlaces;
 import io.argosy.client.ClusterDescription.Group;
-import io.argosy.client.internal.TopicChange;
+import io.argosy.client.internal.admin.TopicChange;
 import io.argosy.proto.v1.AlterTopicRequest;
 import io.argosy.proto.v1.AlterTopicResponse;
 import io.argosy.proto.v1.TopicInfo;

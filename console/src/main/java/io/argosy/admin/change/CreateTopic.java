@@ -6,7 +6,7 @@ import io.argosy.admin.EachBrokerGroup;
 import io.argosy.admin.EachBrokerGroup.Part;
 import io.argosy.admin.query.TopicPlaces;
 import io.argosy.client.ClusterDescription.Group;
-import io.argosy.client.internal.TopicChange;
+import io.argosy.client.internal.admin.TopicChange;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminStatus;
 import io.argosy.proto.v1.CreateTopicRequest;

@@ -6,7 +6,7 @@ import io.argosy.admin.EachBrokerGroup;
 import io.argosy.admin.EachBrokerGroup.Part;
 import io.argosy.admin.format.ControlCharacters;
 import io.argosy.client.ClusterDescription.Group;
-import io.argosy.client.internal.NewestSettings;
+import io.argosy.client.internal.admin.NewestSettings;
 import io.argosy.proto.v1.ConfigureGroupRequest;
 import io.argosy.proto.v1.GroupSettingsInfo;
 import java.util.LinkedHashMap;

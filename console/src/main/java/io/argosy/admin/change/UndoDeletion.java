@@ -10,7 +10,7 @@ import io.argosy.admin.format.Words;
 import io.argosy.admin.query.Deleted;
 import io.argosy.admin.query.Deleted.Kind;
 import io.argosy.client.ClusterDescription.Group;
-import io.argosy.client.internal.BrokerGroupAdmin;
+import io.argosy.client.internal.admin.BrokerGroupAdmin;
 import io.argosy.proto.v1.DeleteGroupRequest;
 import io.argosy.proto.v1.DeleteTopicRequest;
 import io.argosy.proto.v1.DeletedInfo;

@@ -1,6 +1,6 @@
 package io.argosy.admin.health;
 
-import io.argosy.client.internal.BrokerGroupAdmin.ListedGroup;
+import io.argosy.client.internal.admin.BrokerGroupAdmin.ListedGroup;
 import io.argosy.proto.v1.GroupFigures;
 import io.argosy.proto.v1.GroupTopicFigures;
 import java.time.Duration;

@@ -5,7 +5,7 @@ import io.argosy.admin.EachBrokerGroup;
 import io.argosy.admin.format.Durations;
 import io.argosy.admin.format.Fields;
 import io.argosy.admin.format.Look;
-import io.argosy.client.internal.BrokerGroupAdmin.ListedTopic;
+import io.argosy.client.internal.admin.BrokerGroupAdmin.ListedTopic;
 import io.argosy.proto.v1.TopicFigures;
 import io.argosy.proto.v1.TopicInfo;
 import io.argosy.proto.v1.TopicType;

@@ -5,7 +5,7 @@ import io.argosy.admin.EachBrokerGroup;
 import io.argosy.admin.EachBrokerGroup.Part;
 import io.argosy.admin.query.ListTopics.Row;
 import io.argosy.client.ClusterDescription.Group;
-import io.argosy.client.internal.NewestSettings;
+import io.argosy.client.internal.admin.NewestSettings;
 import io.argosy.proto.v1.TopicInfo;
 import java.util.Comparator;
 import java.util.List;

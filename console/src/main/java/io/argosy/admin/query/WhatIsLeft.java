@@ -6,7 +6,7 @@ import io.argosy.admin.format.ControlCharacters;
 import io.argosy.admin.format.Fields;
 import io.argosy.admin.format.Words;
 import io.argosy.client.ClusterDescription.Group;
-import io.argosy.client.internal.BrokerGroupAdmin.ListedGroup;
+import io.argosy.client.internal.admin.BrokerGroupAdmin.ListedGroup;
 import io.argosy.proto.v1.DescribeLeftRequest;
 import io.argosy.proto.v1.DescribeLeftResponse;
 import io.argosy.proto.v1.GroupFigures;

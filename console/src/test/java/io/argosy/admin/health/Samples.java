@@ -1,7 +1,7 @@
 package io.argosy.admin.health;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.argosy.client.internal.BrokerGroupAdmin.ListedGroup;
+import io.argosy.client.internal.admin.BrokerGroupAdmin.ListedGroup;
 import io.argosy.proto.v1.DescribeGroupResponse;
 import io.argosy.proto.v1.GroupFigures;
 import io.argosy.proto.v1.GroupTopicFigures;

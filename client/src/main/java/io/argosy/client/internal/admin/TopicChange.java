@@ -1,4 +1,4 @@
-package io.argosy.client.internal;
+package io.argosy.client.internal.admin;
 
 import io.argosy.proto.v1.AlterTopicRequest;
 import io.argosy.proto.v1.TopicInfo;

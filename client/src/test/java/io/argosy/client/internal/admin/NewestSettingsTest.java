@@ -1,4 +1,4 @@
-package io.argosy.client.internal;
+package io.argosy.client.internal.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

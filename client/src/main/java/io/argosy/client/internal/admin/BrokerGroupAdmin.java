@@ -1,4 +1,4 @@
-package io.argosy.client.internal;
+package io.argosy.client.internal.admin;
 
 import com.google.protobuf.Message;
 import io.argosy.proto.v1.AdminGrpc;
