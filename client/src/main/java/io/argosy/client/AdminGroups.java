@@ -9,7 +9,7 @@ import io.argosy.proto.v1.ConfigureGroupResponse;
 import io.argosy.proto.v1.DeleteGroupRequest;
 import io.argosy.proto.v1.DescribeGroupRequest;
 import io.argosy.proto.v1.DescribeGroupResponse;
-import io.argosy.proto.v1.IfAllFail;
+import io.argosy.proto.v1.GroupSettingsInfo;
 import io.argosy.proto.v1.SeekGroupRequest;
 import io.argosy.proto.v1.SoughtQueue;
 import io.argosy.proto.v2.Code;
@@ -46,26 +46,24 @@ record AdminGroups(AdminScope scope) {
     /** Broker groups that are down copy the change when they return. */
     private void change(
             AdminScope.Cluster cluster, Map<String, DescribeGroupResponse> places, ConfigureGroupRequest request) {
-        List<ConfigureGroupResponse> answers = configure(cluster.up(), places, request);
-        if (request.getIfAllFail() != IfAllFail.IF_ALL_FAIL_UNSPECIFIED
-                && answers.stream().anyMatch(answer -> answer.getSettings().getIfAllFail() != request.getIfAllFail())) {
+        List<GroupSettingsInfo> answers = configure(cluster.up(), places, request);
+        if (NewestSettings.ignoredIfAllFail(request, answers)) {
             throw new ArgosyException.Refused(
                     "some brokers are too old for ifAllFail and have changed only the other settings: upgrade them",
                     Code.UNSUPPORTED_VALUE);
         }
-        if (request.getAckTimeoutMillis() != 0
-                && answers.stream().anyMatch(answer -> answer.getSettings().getAckTimeoutMillis() == 0)) {
+        if (NewestSettings.ignoredAckTimeout(request, answers)) {
             throw new ArgosyException.Refused(
                     "some brokers are too old for ackTimeout and have changed only the other settings: upgrade them",
                     Code.UNSUPPORTED_VALUE);
         }
-        if (answers.stream().allMatch(answer -> answer.getSettings().getOwn().getChangedMillis() == 0)) {
+        if (answers.stream().allMatch(answer -> answer.getOwn().getChangedMillis() == 0)) {
             cluster.requireAll("the broker groups that have the change are too old to forward it");
         }
     }
 
     /** @param places the broker groups that have the consumer group; the others create it */
-    private List<ConfigureGroupResponse> configure(
+    private List<GroupSettingsInfo> configure(
             List<String> brokerGroups, Map<String, DescribeGroupResponse> places, ConfigureGroupRequest change) {
         Map<String, ConfigureGroupRequest> own = new TreeMap<>();
         places.forEach((where, group) -> own.put(where, group.getSettings().getOwn()));
@@ -81,7 +79,7 @@ record AdminGroups(AdminScope scope) {
                 AdminGrpc.getConfigureGroupMethod(),
                 request.andThen(first -> first.toBuilder().setCreate(false).build()),
                 what));
-        return List.copyOf(done.values());
+        return done.values().stream().map(ConfigureGroupResponse::getSettings).toList();
     }
 
     boolean delete(String name) {

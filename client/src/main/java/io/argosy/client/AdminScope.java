@@ -1,17 +1,17 @@
 package io.argosy.client;
 
 import com.google.protobuf.Message;
+import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.internal.AdminCalls;
 import io.argosy.client.internal.Callbacks;
 import io.argosy.client.internal.admin.BrokerGroupAdmin;
+import io.argosy.client.internal.admin.BrokerGroups;
 import io.argosy.proto.v1.AdminCode;
-import io.argosy.proto.v1.GroupView;
-import io.argosy.proto.v1.ReplicaView;
+import io.argosy.proto.v1.DescribeClusterResponse;
 import io.argosy.proto.v2.Code;
-import io.argosy.wire.route.Placement;
 import io.grpc.MethodDescriptor;
+import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -19,7 +19,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
-import java.util.function.Predicate;
 
 /**
  * The broker groups that an {@link ArgosyAdmin} manages, and blocking requests to them.
@@ -29,51 +28,22 @@ import java.util.function.Predicate;
 record AdminScope(AdminCalls calls, Set<String> named) {
 
     /** A snapshot of the broker groups. */
-    record Cluster(List<GroupView> groups) {
+    record Cluster(List<Group> groups) {
 
         List<String> all() {
-            return names(any -> true);
-        }
-
-        /** Returns the broker groups that are not connected to a name server, unless that is true for all of them. */
-        List<String> down() {
-            return groups.stream().anyMatch(Cluster::isHeard) ? names(group -> !isHeard(group)) : List.of();
+            return BrokerGroups.names(groups);
         }
 
         List<String> up() {
-            List<String> down = down();
-            return names(group -> !down.contains(group.getName()));
-        }
-
-        private static boolean isHeard(GroupView group) {
-            return group.getReplicasList().stream().anyMatch(ReplicaView::getConnected);
-        }
-
-        private List<String> names(Predicate<GroupView> wanted) {
-            return groups.stream()
-                    .filter(wanted)
-                    .map(GroupView::getName)
-                    .sorted()
-                    .toList();
-        }
-
-        /** Chooses the broker group for a new topic, in the same way as the CLI and automatic topic creation. */
-        String placeOf(String topic) {
-            List<String> up = up();
-            List<GroupView> takers = groups.stream()
-                    .filter(group -> up.contains(group.getName()))
-                    .toList();
-            return Collections.min(
-                            Placement.order(topic, takers, GroupView::getName),
-                            Comparator.comparing(GroupView::getLeaving)
-                                    .thenComparing(group -> group.getLeaderId() == 0))
-                    .getName();
+            return BrokerGroups.names(BrokerGroups.up(groups));
         }
 
         /** @param consequence why the operation cannot continue without the broker groups that are down */
         void requireAll(String consequence) {
-            if (!down().isEmpty()) {
-                throw new ArgosyException.NotReachable("broker group " + String.join(", ", down()) + " is down, and "
+            List<String> down = new ArrayList<>(all());
+            down.removeAll(up());
+            if (!down.isEmpty()) {
+                throw new ArgosyException.NotReachable("broker group " + String.join(", ", down) + " is down, and "
                         + consequence + "; try again when it is back, or name the others with inBrokerGroups");
             }
         }
@@ -81,14 +51,17 @@ record AdminScope(AdminCalls calls, Set<String> named) {
 
     Cluster cluster() {
         Callbacks.refuseToBlock();
-        Cluster whole = new Cluster(ArgosyClient.await(calls.brokerGroups()));
+        var response = DescribeClusterResponse.newBuilder().addAllGroups(ArgosyClient.await(calls.brokerGroups()));
+        Cluster whole = new Cluster(ClusterDescription.of(response.build()).groups().stream()
+                .sorted(Comparator.comparing(Group::name))
+                .toList());
         for (String name : named) {
             if (!whole.all().contains(name)) {
                 throw notFound("there is no broker group " + name + "; there are: " + String.join(", ", whole.all()));
             }
         }
         return new Cluster(whole.groups.stream()
-                .filter(group -> named.isEmpty() || named.contains(group.getName()))
+                .filter(group -> named.isEmpty() || named.contains(group.name()))
                 .toList());
     }
 

@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.argosy.client.internal.admin.BrokerGroupAdmin;
 import io.argosy.client.internal.admin.BrokerGroupAdmin.ListedTopic;
+import io.argosy.client.internal.admin.BrokerGroups;
 import io.argosy.client.internal.admin.TopicChange;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.AlterTopicRequest;
@@ -35,7 +36,9 @@ record AdminTopics(AdminScope scope) {
             cluster.requireAll("may already have topic " + name
                     + ", which would lose its order if it existed in two broker groups");
         }
-        String chosen = cluster.placeOf(name);
+        String chosen = BrokerGroups.hostsFor(name, BrokerGroups.up(cluster.groups()))
+                .get(0)
+                .name();
         CreateTopicResponse answer =
                 scope.ask(chosen, AdminGrpc.getCreateTopicMethod(), request, "creating topic " + name);
         awaitRoute(name, Map.of(chosen, answer.getTopic().getQueueCount()));

@@ -6,6 +6,7 @@ import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.ClusterDescription.Replica;
 import io.argosy.client.internal.AdminCalls;
 import io.argosy.client.internal.admin.BrokerGroupAdmin;
+import io.argosy.client.internal.admin.BrokerGroups;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.AdminGrpc.AdminBlockingStub;
@@ -165,21 +166,10 @@ public final class AdminClient implements AutoCloseable {
      * @return as {@link AtOnce#ask}
      */
     public <T> List<Supplier<T>> atOnce(List<Group> groups, Function<Group, T> question) {
-        boolean someThere = groups.stream().anyMatch(AdminClient::isThere);
+        List<Group> up = BrokerGroups.up(groups);
         return AtOnce.ask(
                 groups,
-                group -> someThere && !isThere(group)
-                        ? time.briefly(() -> question.apply(group))
-                        : question.apply(group));
-    }
-
-    /** For what any of them can answer. */
-    public static Group any(List<Group> groups) {
-        return groups.stream().filter(AdminClient::isThere).findFirst().orElse(groups.get(0));
-    }
-
-    private static boolean isThere(Group group) {
-        return group.replicas().stream().anyMatch(Replica::connected);
+                group -> up.contains(group) ? question.apply(group) : time.briefly(() -> question.apply(group)));
     }
 
     private String noGroup() {
@@ -187,7 +177,7 @@ public final class AdminClient implements AutoCloseable {
     }
 
     private static String names(List<Group> groups) {
-        return String.join(", ", groups.stream().map(Group::name).toList());
+        return String.join(", ", BrokerGroups.names(groups));
     }
 
     /** Retries the request until the timeout while no replica responds or leads. Reports a long wait to the listener. */

@@ -3,6 +3,7 @@ package io.argosy.admin;
 import com.google.protobuf.Message;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.internal.AdminCalls;
+import io.argosy.client.internal.admin.BrokerGroups;
 import io.argosy.proto.v1.AdminGrpc.AdminBlockingStub;
 import io.argosy.wire.route.HandleOrigin;
 import java.util.ArrayList;
@@ -247,6 +248,6 @@ public final class EachBrokerGroup {
         return groups.stream()
                 .filter(group -> HandleOrigin.ofWaiting(handle).equals(Optional.of(group.name())))
                 .findFirst()
-                .orElseGet(() -> AdminClient.any(groups));
+                .orElseGet(() -> BrokerGroups.up(groups).get(0));
     }
 }

@@ -11,6 +11,7 @@ import io.argosy.admin.query.ListTopics.Row;
 import io.argosy.admin.query.TopicPlaces;
 import io.argosy.cli.connection.OnEachGroup;
 import io.argosy.client.ClusterDescription.Group;
+import io.argosy.client.internal.admin.BrokerGroups;
 import io.argosy.proto.v1.TopicInfo;
 import io.argosy.proto.v1.TopicType;
 import java.util.ArrayList;
@@ -74,7 +75,7 @@ final class SpreadTopicCommand extends OnEachGroup {
             each.requireAll("no other broker group has topic " + name);
             throw CommandFailure.missing("there is no topic " + name + "; 'argosy topic list' lists the topics");
         }
-        List<Group> targets = NewTopic.takers(lists.stream()
+        List<Group> targets = BrokerGroups.staying(lists.stream()
                 .map(Part::group)
                 .filter(group -> wanted.contains(group.name()))
                 .toList());

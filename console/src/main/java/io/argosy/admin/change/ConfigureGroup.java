@@ -9,9 +9,9 @@ import io.argosy.admin.format.Durations;
 import io.argosy.admin.format.Json;
 import io.argosy.admin.query.GroupSettings;
 import io.argosy.client.ClusterDescription.Group;
+import io.argosy.client.internal.admin.NewestSettings;
 import io.argosy.proto.v1.ConfigureGroupRequest;
 import io.argosy.proto.v1.GroupSettingsInfo;
-import io.argosy.proto.v1.IfAllFail;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -36,15 +36,14 @@ public record ConfigureGroup(ConfigureGroupRequest request) implements Change {
     public ChangeResult apply(AdminClient admin, EachBrokerGroup each) {
         String name = request.getName();
         List<Part<GroupSettingsInfo>> done = change(admin, each, each.groups(admin));
-        GroupSettingsInfo settings = done.get(0).answer();
+        List<GroupSettingsInfo> results = done.stream().map(Part::answer).toList();
+        GroupSettingsInfo settings = results.get(0);
         CommandFailure.refusedIf(
-                request.getIfAllFail() != IfAllFail.IF_ALL_FAIL_UNSPECIFIED
-                        && done.stream().anyMatch(part -> part.answer().getIfAllFail() != request.getIfAllFail()),
+                NewestSettings.ignoredIfAllFail(request, results),
                 "some brokers are too old for --if-all-fail, so they applied only the other settings;"
                         + " upgrade those brokers");
         CommandFailure.refusedIf(
-                request.getAckTimeoutMillis() != 0
-                        && done.stream().anyMatch(part -> part.answer().getAckTimeoutMillis() == 0),
+                NewestSettings.ignoredAckTimeout(request, results),
                 "some brokers are too old for --ack-timeout, so they applied only the other settings;"
                         + " upgrade those brokers");
         each.leaveTheSilentToCopy(settings.getOwn().getChangedMillis());

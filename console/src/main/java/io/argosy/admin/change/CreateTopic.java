@@ -6,6 +6,7 @@ import io.argosy.admin.EachBrokerGroup;
 import io.argosy.admin.EachBrokerGroup.Part;
 import io.argosy.admin.query.TopicPlaces;
 import io.argosy.client.ClusterDescription.Group;
+import io.argosy.client.internal.admin.BrokerGroups;
 import io.argosy.client.internal.admin.TopicChange;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminStatus;
@@ -17,7 +18,6 @@ import io.argosy.proto.v1.WhenFull;
 import io.argosy.wire.name.ShownName;
 import io.argosy.wire.route.Placement;
 import java.time.Duration;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -96,7 +96,8 @@ public record CreateTopic(
                     .map(Part::group)
                     .toList();
         }
-        List<Group> takers = NewTopic.takers(found.stream().map(Part::group).toList());
+        List<Group> takers =
+                BrokerGroups.hostsFor(name, found.stream().map(Part::group).toList());
         if (fifo || takers.size() < count) {
             each.requireAll(
                     fifo
@@ -107,10 +108,7 @@ public record CreateTopic(
                 takers.size() < count,
                 "topic " + name + " cannot span " + count + " broker groups: only " + takers.size()
                         + " can host it. Request fewer broker groups, or start more broker groups");
-        return Placement.order(name, takers, Group::name).stream()
-                .sorted(Comparator.comparing(group -> group.leaderId().isEmpty()))
-                .limit(count)
-                .toList();
+        return takers.subList(0, count);
     }
 
     /**

@@ -3,10 +3,8 @@ package io.argosy.admin.change;
 import io.argosy.admin.ClusterAccess;
 import io.argosy.admin.ClusterClient;
 import io.argosy.client.ArgosyException;
-import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.QueueRef;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 
 /**
@@ -19,12 +17,6 @@ public final class NewTopic {
     private static final long PAUSE_NANOS = Duration.ofMillis(20).toNanos();
 
     private NewTopic() {}
-
-    /** Returns the broker groups that accept new topics. Draining groups are excluded, unless there are no others. */
-    public static List<Group> takers(List<Group> groups) {
-        List<Group> staying = groups.stream().filter(group -> !group.leaving()).toList();
-        return staying.isEmpty() ? groups : staying;
-    }
 
     /** Waits up to two seconds until the topic's route has the given number of queues in the broker group. */
     public static void awaitRoute(ClusterAccess cluster, String topic, String where, int queues) {

@@ -2,10 +2,13 @@ package io.argosy.client.internal.admin;
 
 import io.argosy.proto.v1.AlterTopicRequest;
 import io.argosy.proto.v1.ConfigureGroupRequest;
+import io.argosy.proto.v1.GroupSettingsInfo;
+import io.argosy.proto.v1.IfAllFail;
 import io.argosy.proto.v1.TopicInfo;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -66,5 +69,17 @@ public final class NewestSettings {
                 .setCreate(here.isEmpty())
                 .setChangedMillis(Math.max(nowMillis, newest.getChangedMillis() + 1))
                 .build();
+    }
+
+    /** Returns whether a broker group ignored the requested {@code ifAllFail}, because it runs an older version. */
+    public static boolean ignoredIfAllFail(ConfigureGroupRequest change, List<GroupSettingsInfo> results) {
+        return change.getIfAllFail() != IfAllFail.IF_ALL_FAIL_UNSPECIFIED
+                && results.stream().anyMatch(result -> result.getIfAllFail() != change.getIfAllFail());
+    }
+
+    /** Returns whether a broker group ignored the requested acknowledgement timeout, because it runs an older version. */
+    public static boolean ignoredAckTimeout(ConfigureGroupRequest change, List<GroupSettingsInfo> results) {
+        return change.getAckTimeoutMillis() != 0
+                && results.stream().anyMatch(result -> result.getAckTimeoutMillis() == 0);
     }
 }
