@@ -97,6 +97,14 @@ public final class CommandFailure extends RuntimeException {
         return failure instanceof ArgosyException.Refused ? refused(message) : failed(message);
     }
 
+    /** Converts any exception of an operation. An unexpected exception becomes a general failure that names it. */
+    public static CommandFailure from(RuntimeException failure, ClusterAccess cluster) {
+        if (failure instanceof ArgosyException error) {
+            return of(error, Optional.of(cluster));
+        }
+        return failure instanceof CommandFailure known ? known : failed(failure.toString());
+    }
+
     /** What is asked does not answer, and may do so in a moment. */
     public static CommandFailure silent(String message) {
         return new CommandFailure(ExitCodes.NOT_REACHABLE, AdminCode.ADMIN_CODE_OK, true, false, message);

@@ -439,8 +439,11 @@ final class Api {
             return answer;
         } catch (CommandFailure e) {
             return new ChangeRunner.Answer(e.exitCode(), "", e.getMessage());
-        } catch (ArgosyException.Refused e) {
-            return new ChangeRunner.Answer(ExitCodes.REFUSED, "", e.getMessage());
+        } catch (RuntimeException e) {
+            return new ChangeRunner.Answer(
+                    e instanceof ArgosyException.Refused ? ExitCodes.REFUSED : ExitCodes.FAILED,
+                    "",
+                    String.valueOf(e.getMessage()));
         } finally {
             watcher.lookSoon();
         }

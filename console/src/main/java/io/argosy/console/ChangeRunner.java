@@ -6,9 +6,7 @@ import io.argosy.admin.CommandFailure;
 import io.argosy.admin.EachBrokerGroup;
 import io.argosy.admin.change.Change;
 import io.argosy.admin.change.ChangeResult;
-import io.argosy.client.ArgosyException;
 import java.util.List;
-import java.util.Optional;
 import java.util.StringJoiner;
 
 /** Applies changes to the cluster on behalf of one identity. Thread-safe. */
@@ -30,20 +28,16 @@ public interface ChangeRunner {
         return (change, brokerGroups) -> {
             StringJoiner notes = new StringJoiner(System.lineSeparator());
             EachBrokerGroup each = new EachBrokerGroup(notes::add, brokerGroups);
-            CommandFailure failure;
+
             try (AdminClient admin = cluster.admin()) {
                 ChangeResult result = change.apply(admin, each);
                 result.notes().forEach(notes::add);
                 return new Answer(each.exitCode(), result.text(Integer.MAX_VALUE), notes.toString());
-            } catch (ArgosyException e) {
-                failure = CommandFailure.of(e, Optional.of(cluster));
-            } catch (CommandFailure e) {
-                failure = e;
+            } catch (RuntimeException e) {
+                CommandFailure failure = CommandFailure.from(e, cluster);
+                notes.add("argosy: " + failure.getMessage());
+                return new Answer(failure.exitCode(), "", notes.toString());
             }
-            return new Answer(
-                    failure.exitCode(),
-                    "",
-                    notes.add("argosy: " + failure.getMessage()).toString());
         };
     }
 }

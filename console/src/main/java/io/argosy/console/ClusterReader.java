@@ -7,10 +7,8 @@ import io.argosy.admin.EachBrokerGroup;
 import io.argosy.admin.ExitCodes;
 import io.argosy.admin.query.Query;
 import io.argosy.admin.query.Report;
-import io.argosy.client.ArgosyException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 
 /** Runs queries of the admin library on the console's cluster. Thread-safe. */
 public interface ClusterReader {
@@ -43,8 +41,8 @@ public interface ClusterReader {
                     R report = query.run(cluster, each);
                     return new Response<>(
                             report, each.exitCode() == ExitCodes.OK, String.join(System.lineSeparator(), warnings));
-                } catch (ArgosyException e) {
-                    throw CommandFailure.of(e, Optional.of(cluster));
+                } catch (RuntimeException e) {
+                    throw CommandFailure.from(e, cluster);
                 }
             }
         };
