@@ -8,27 +8,29 @@ import java.net.ConnectException;
 import java.net.UnknownHostException;
 import java.time.Duration;
 
-/** The way of operators' calls into a replica, and the proof that it asks for. */
+/** Connects and authenticates to a replica for admin requests, either on its admin port or on its client port. */
 interface AdminDoor {
 
-    /** Where the replica takes them, {@code host:port}; empty if it does not tell. */
+    /** Returns the {@code host:port} for admin requests to the replica, or an empty string if it advertises none. */
     String address(Replica replica);
 
     /**
-     * @throws CommandFailure if the replica says nothing within the time, cannot be reached, or does not take the proof
+     * Opens a channel to the address.
+     *
+     * @throws CommandFailure if the replica is unreachable, does not respond in time, or rejects the credentials
      */
     ManagedChannel connect(String address, Duration time);
 
-    /** Adds what each call must carry. */
+    /** Adds the per-request credentials to the stub. */
     AdminBlockingStub prepare(AdminBlockingStub stub);
 
-    /** Why a call had no answer. */
+    /** Converts a gRPC error into a failure with an actionable message. */
     CommandFailure explain(String address, Status status);
 
-    /** Whether all replicas judge alike, so that another one need not be asked after a refusal. */
+    /** Returns whether a rejection by one replica implies a rejection by all, so that the others need not be tried. */
     boolean refusesForAll();
 
-    /** In words, from what gRPC says of a call that did not get through. */
+    /** Returns a short description of a gRPC error. */
     static String reason(Status status) {
         for (Throwable cause = status.getCause(); cause != null; cause = cause.getCause()) {
             if (cause instanceof UnknownHostException) {

@@ -7,12 +7,19 @@ import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** Asks several at once, each from a thread of its own, so that those that are silent cost the time of one. */
+/**
+ * Sends requests to several servers in parallel, one thread each, so that the timeouts of unresponsive servers do not
+ * add up.
+ */
 public final class AtOnce {
 
     private AtOnce() {}
 
-    /** @return in the order of those asked: waits for the answer, or fails as the question did */
+    /**
+     * Starts one request per target.
+     *
+     * @return a supplier for each target, in order, that waits for the response or throws the request's exception
+     */
     public static <A, B> List<Supplier<B>> ask(List<A> asked, Function<A, B> question) {
         Executor oneThreadEach = task -> {
             Thread thread = new Thread(task, "asks a server");

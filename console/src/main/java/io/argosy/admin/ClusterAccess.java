@@ -33,7 +33,11 @@ public record ClusterAccess(
 
     private static final Duration ATTEMPT_MAX = Duration.ofSeconds(3);
 
-    /** @param problem why these settings are invalid; empty if they are valid */
+    /**
+     * The TLS settings for connections to the cluster.
+     *
+     * @param problem why these settings are invalid; empty if they are valid
+     */
     public record Tls(
             boolean on,
             boolean insecure,
@@ -41,7 +45,7 @@ public record ClusterAccess(
             Optional<PemFiles> certificate,
             Optional<String> problem) {}
 
-    /** Lets a terminal explain a long wait. */
+    /** Receives connection and retry events, so that the CLI can explain a long wait. */
     public interface Listener {
         Listener NONE = new Listener() {};
 
@@ -88,7 +92,11 @@ public record ClusterAccess(
         return client(timeout);
     }
 
-    /** @param patience how long to wait for a cluster that accepts connections, if that is longer than the timeout */
+    /**
+     * Opens a client for sending, receiving and route queries.
+     *
+     * @param patience how long to wait for a cluster that accepts connections, if that is longer than the timeout
+     */
     public ClusterClient client(Duration patience) {
         CommandFailure.usageIf(tls.problem);
         try {

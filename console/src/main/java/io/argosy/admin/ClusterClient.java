@@ -29,26 +29,34 @@ public final class ClusterClient implements AutoCloseable {
     private final long beganNanos = System.nanoTime();
     private volatile boolean answered;
 
-    /** @param patience for a cluster that takes connections, if that is longer than {@code --timeout} */
+    /**
+     * Wraps a client.
+     *
+     * @param patience how long to wait for a cluster that accepts connections, if that is longer than {@code --timeout}
+     */
     ClusterClient(ArgosyClient client, ClusterAccess access, Duration patience) {
         this.client = client;
         this.access = access;
         this.patience = patience;
     }
 
-    /** @throws ArgosyException if it was refused, or if time is up */
+    /**
+     * Runs the request with retries until the configured timeout.
+     *
+     * @throws ArgosyException if the request is rejected or times out
+     */
     public <T> T ask(Function<ArgosyClient, T> question) {
         return ask(access.timeout(), question);
     }
 
     /**
-     * The client's own calls have times of their own, some of them longer: what still waits when time is up is
-     * interrupted.
+     * Runs the request with retries on another thread. Interrupts it at the deadline, because the client's own timeouts
+     * may be longer.
      *
-     * @param time how long to try; if it is {@code --timeout}, a cluster that takes connections and is only slow has
-     *     the whole patience
-     * @throws ArgosyException if it was refused, or why it did not succeed in time
-     * @throws CommandFailure if there was no answer at all in time
+     * @param time how long to retry; if it equals {@code --timeout}, it is extended for a slow cluster that accepts
+     *     connections
+     * @throws ArgosyException the rejection, or the last error before the deadline
+     * @throws CommandFailure if there was no response at all
      */
     public <T> T ask(Duration time, Function<ArgosyClient, T> question) {
         AtomicReference<@Nullable ArgosyException> last = new AtomicReference<>();
@@ -100,7 +108,9 @@ public final class ClusterClient implements AutoCloseable {
         }
     }
 
-    /** Whether each broker group has a replica that takes connections; without a leader none does. */
+    /**
+     * Returns whether each broker group has a replica that accepts connections. Replicas without a leader accept none.
+     */
     private boolean takesClients() {
         try {
             return client.describeCluster(LOOK).groups().stream()
@@ -109,11 +119,11 @@ public final class ClusterClient implements AutoCloseable {
                             .collect(Collectors.joining(",")))
                     .allMatch(addresses -> Reachability.problem(addresses).isEmpty());
         } catch (ArgosyException e) {
-            return Reachability.problem(access.endpoints()).isEmpty(); // Slow, and perhaps no more than that.
+            return Reachability.problem(access.endpoints()).isEmpty(); // The cluster may only be slow.
         }
     }
 
-    /** For those that have a time of their own. */
+    /** Runs the request once, for callers that have their own retry policy. */
     public <T> T askOnce(Function<ArgosyClient, T> question) {
         return question.apply(client);
     }
@@ -126,14 +136,14 @@ public final class ClusterClient implements AutoCloseable {
         try {
             return ask(time, asked -> asked.describeCluster(time));
         } catch (ArgosyException.NotReachable e) {
-            // Any server can tell it, whether a replica leads or not.
+            // Any server can describe the cluster, so a missing leader is not the cause.
             throw CommandFailure.unreachable(Reachability.explain(access, e.getMessage(), ""));
         }
     }
 
     /**
-     * It delivers, or fails, within {@code --timeout}. What was asked before without an answer counts, up to half of
-     * it.
+     * Returns a builder for a producer whose sends complete within {@code --timeout}. Time already spent without a
+     * response is deducted, up to half of the timeout.
      */
     public Producer.Builder producer() {
         Duration half = access.timeout().dividedBy(2);

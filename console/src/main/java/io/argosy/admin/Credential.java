@@ -1,9 +1,9 @@
 package io.argosy.admin;
 
-/** As whom a command speaks to the cluster: the name of a user, and the user's secret. */
+/** The name and secret of the user as whom requests authenticate. */
 public record Credential(String user, String secret) {
 
-    /** Without the secret, which gets into no log. */
+    /** Omits the secret, so that it cannot appear in logs. */
     @Override
     public String toString() {
         return "Credential[" + user + "]";

@@ -1,6 +1,6 @@
 package io.argosy.admin;
 
-/** How a command ends. */
+/** The exit codes of the {@code argosy} command. */
 public final class ExitCodes {
 
     public static final int OK = 0;

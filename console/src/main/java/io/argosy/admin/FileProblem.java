@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.NoSuchFileException;
 
-/** What the system says of a file, without the names of classes. */
+/** Converts an I/O exception into a short reason for an error message, such as "no such file". */
 public final class FileProblem {
 
     private FileProblem() {}

@@ -3,7 +3,10 @@ package io.argosy.admin;
 import io.argosy.client.ArgosyException;
 import io.argosy.wire.name.ShownName;
 
-/** Says what it means that the cluster knows no such topic: perhaps there is no cluster yet. */
+/**
+ * Builds the error for a "topic not found" response, distinguishing a missing topic from a cluster without broker
+ * groups.
+ */
 public final class MissingTopic {
 
     public static final int TOPIC_NOT_FOUND = 40402;
@@ -15,7 +18,7 @@ public final class MissingTopic {
 
     private MissingTopic() {}
 
-    /** @return the failure itself if it is another one */
+    /** Returns a helpful error for "topic not found", and any other failure unchanged. */
     public static RuntimeException explain(ArgosyException failure, String topic, ClusterAccess access) {
         if (failure.code() != TOPIC_NOT_FOUND) {
             return failure;
@@ -26,7 +29,7 @@ public final class MissingTopic {
                 + ShownName.last(topic) + "'");
     }
 
-    /** Fails if there is no broker group: then that a topic is missing says nothing. */
+    /** Fails if no broker group is registered, because every topic appears to be missing then. */
     public static void requireGroups(ClusterAccess access) {
         if (!hasGroups(access)) {
             throw CommandFailure.unreachable(noGroup(access.endpoints()));
@@ -37,14 +40,13 @@ public final class MissingTopic {
         try (ClusterClient client = access.client()) {
             return !client.describe().groups().isEmpty();
         } catch (ArgosyException | CommandFailure e) {
-            return true; // The answer was given a moment ago: it is what there is to tell.
+            return true; // The check failed, so keep the original "topic not found" error.
         }
     }
 
     /**
-     * Name servers know a group from the time on that its leader registers there: one that was never created, one whose
-     * brokers are down and one that comes back after an outage look the same. Only the brokers know which of these it
-     * is.
+     * Returns the error text for a cluster without registered broker groups. A name server cannot tell whether a group
+     * was never created, is down or is restarting, so the text refers the user to the brokers.
      */
     static String noGroup(String endpoints) {
         return NO_GROUP + " at " + endpoints + NEXT_STEP;

@@ -19,20 +19,21 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads queues of a topic from a place on, each in order. Belongs to no group and acknowledges nothing.
+ * Reads the queues of a topic from a start position, each in order, without acknowledging messages or committing
+ * offsets.
  *
- * <p>Tags are compared here, not by the brokers: so it is known at any time how far each queue was read.
+ * <p>Tags are filtered here instead of on the broker, so that the read position of each queue is always known.
  */
 public final class QueueReading implements AutoCloseable {
 
     /** The consumer group for browsing messages. The protocol requires one; this group never commits an offset. */
     public static final String READER_GROUP = "argosy-cli-reader";
 
-    /** Where to begin in a queue. */
+    /** Selects the offset at which reading starts in a queue. */
     public interface Start {
         long in(PullConsumer consumer, QueueRef queue);
 
-        /** Messages before it are not shown. In a shorter queue it may still lie ahead. */
+        /** Returns the offset below which messages are hidden. It may lie beyond the end of a short queue. */
         default long firstOffset() {
             return 0;
         }
@@ -42,16 +43,18 @@ public final class QueueReading implements AutoCloseable {
     private final PullConsumer consumer;
     private final Set<String> tags;
     private final long firstOffset;
-    /** Queues that still have something of what there was at the beginning, with the offset at which that ended. */
+    /** The end offset at the start of reading, for each queue that has not been read up to that offset. */
     private final Map<QueueRef, Long> unfinished = new HashMap<>();
 
     private final String topic;
-    /** Empty if only one queue is read. */
+    /** Tracks queues that are added to the topic. Empty if only one queue is read. */
     private final Optional<WholeTopic> whole;
 
     /**
-     * @param tags empty for all messages
-     * @param queue empty for all queues
+     * Starts reading.
+     *
+     * @param tags the tag expressions to match; empty for all messages
+     * @param queue the queue to read; null for all queues
      */
     public QueueReading(ClusterClient client, String topic, Set<String> tags, Start start, @Nullable Integer queue) {
         this.client = client;
@@ -80,7 +83,7 @@ public final class QueueReading implements AutoCloseable {
         }
     }
 
-    /** As brokers read them for a group: {@code a || b} is two, and {@code *} all. */
+    /** Parses tag expressions as brokers do: {@code a || b} is two tags, and {@code *} matches all. */
     private static Set<String> each(Set<String> expressions) {
         Set<String> tags = new HashSet<>();
         for (String expression : expressions) {
@@ -104,7 +107,7 @@ public final class QueueReading implements AutoCloseable {
         return CompletableFuture.completedFuture(client.ask(asked -> consumer.beginningOffset(queue)));
     }
 
-    /** In how many broker groups the topic lies, by the route that the client has. */
+    /** Returns the number of broker groups that host the topic, according to the client's route. */
     public static long brokerGroups(ClusterClient client, String topic) {
         return client.ask(asked -> asked.queues(topic)).stream()
                 .map(QueueRef::group)
@@ -112,14 +115,14 @@ public final class QueueReading implements AutoCloseable {
                 .count();
     }
 
-    /** Of the oldest message that is kept; refused if there is no such topic. */
+    /** Returns the offset of the queue's oldest retained message. Fails if the topic does not exist. */
     public static long firstOffset(ArgosyClient client, QueueRef queue) {
         try (PullConsumer consumer = client.pullConsumer(READER_GROUP).build()) {
             return consumer.beginningOffset(queue);
         }
     }
 
-    /** {@code --from}, as people write it. */
+    /** Parses the value of {@code --from}. */
     public static Start start(String where) {
         if (where.equals("beginning")) {
             return PullConsumer::beginningOffset;
@@ -155,20 +158,24 @@ public final class QueueReading implements AutoCloseable {
         }
     }
 
-    /** Whether everything was read that was there when this began. */
+    /** Returns whether all messages that existed at the start have been read. */
     public boolean isFinished() {
         return unfinished.isEmpty();
     }
 
-    /** Whether nothing is left to read now: if so, a pause is one of the producers, and not of a slow cluster. */
+    /**
+     * Returns whether all queues are read to their current end. This distinguishes idle producers from a slow cluster.
+     */
     public boolean isAtEnd() {
         return consumer.assigned().stream()
                 .allMatch(queue -> consumer.position(queue) >= client.ask(asked -> consumer.endOffset(queue)));
     }
 
     /**
-     * @param onlyOld leaves out what was stored after this began
-     * @return what is to be shown of the next messages; no list if none came in time
+     * Polls for the next messages.
+     *
+     * @param onlyOld whether to omit messages stored after reading started
+     * @return the polled messages that pass the filters, or empty if the poll timed out
      */
     public Optional<List<ReceivedMessage>> next(Duration timeout, boolean onlyOld) {
         if (!onlyOld) {

@@ -10,18 +10,24 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
-/** Why no connection to a cluster comes about: on a busy machine time may run out before the first attempt has told. */
+/**
+ * Probes a cluster's endpoints over TCP to explain a connection failure. On a busy machine, a request can time out
+ * before the client has reported the cause.
+ */
 public final class Reachability {
 
     private static final int CONNECT_MILLIS = 1000;
 
-    /** Where the name server answers and the replicas do not: they take no clients while none of them leads. */
+    /**
+     * The hint appended when the name server responds but the replicas do not. Replicas accept no clients while there
+     * is no leader.
+     */
     public static final String LEADERLESS =
             "; 'argosy raft status' shows whether there is a leader and which replicas are missing";
 
     private Reachability() {}
 
-    /** What is wrong with all of the endpoints; empty if one takes connections. */
+    /** Returns why none of the endpoints is reachable, or empty if one accepts a connection. */
     public static Optional<String> problem(String endpoints) {
         List<String> problems = new ArrayList<>();
         for (HostPort each : HostPort.parseList(endpoints)) {
@@ -41,9 +47,9 @@ public final class Reachability {
     }
 
     /**
-     * Why the cluster did not do what was asked: an endpoint that is not there, or else what the client has seen.
+     * Explains a failed request: reports unreachable endpoints if that is the cause, and otherwise the client's error.
      *
-     * @param perhaps what may be the cause of that
+     * @param perhaps a hint about the likely cause, appended to the client's error
      */
     public static String explain(ClusterAccess access, String seen, String perhaps) {
         String told = access.profile().map(name -> "profile '" + name + "'").orElse("--endpoints");
@@ -54,7 +60,7 @@ public final class Reachability {
                 .orElseGet(() -> seen + perhaps + ". Use a longer --timeout to keep waiting");
     }
 
-    /** The system says it in its user's language, in the middle of an English sentence. */
+    /** Returns the reason for a connection failure in English. The operating system's text may be localized. */
     private static String reason(IOException failure, InetSocketAddress address) {
         String text = String.valueOf(failure.getMessage()).toLowerCase(Locale.ROOT);
         if (!(failure instanceof ConnectException) || text.contains("refused") || text.contains("unreachable")) {

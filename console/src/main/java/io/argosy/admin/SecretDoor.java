@@ -21,7 +21,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** The admin ports, for those that can prove the cluster secret. */
+/** Connects to the admin ports of replicas, and authenticates with the cluster secret. */
 public final class SecretDoor implements AdminDoor {
 
     private static final int ANSWER_BYTES_MAX = 64 << 20;
@@ -29,7 +29,11 @@ public final class SecretDoor implements AdminDoor {
     private final PeerProver prover;
     private final Duration timeout;
 
-    /** @param files certificates of an authority, for servers that want one */
+    /**
+     * Creates the transport.
+     *
+     * @param files the client certificate and CA, for servers that require a certificate
+     */
     public SecretDoor(ClusterSecret secret, Optional<PeerFiles> files, Duration timeout) {
         SecureRandom random = new SecureRandom();
         try {
@@ -47,7 +51,7 @@ public final class SecretDoor implements AdminDoor {
         return replica.adminAddress();
     }
 
-    /** With all of its time. */
+    /** Connects with the full timeout. */
     public ManagedChannel connect(String address) {
         return connect(address, timeout);
     }
@@ -78,10 +82,13 @@ public final class SecretDoor implements AdminDoor {
 
     @Override
     public AdminBlockingStub prepare(AdminBlockingStub stub) {
-        return stub; // The connection has given the proof.
+        return stub; // The connection itself is authenticated.
     }
 
-    /** What took the proof is a broker. */
+    /**
+     * Converts a gRPC error. The server has accepted the secret, so UNIMPLEMENTED means an older broker and not a wrong
+     * port.
+     */
     @Override
     public CommandFailure explain(String address, Status status) {
         return status.getCode() == Status.Code.UNIMPLEMENTED
@@ -118,7 +125,7 @@ public final class SecretDoor implements AdminDoor {
         };
     }
 
-    /** Servers may have different secrets by mistake. */
+    /** Returns false, because misconfigured servers may have different secrets. */
     @Override
     public boolean refusesForAll() {
         return false;

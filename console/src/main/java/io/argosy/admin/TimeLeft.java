@@ -8,15 +8,17 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Divides {@code --timeout}. A question has it once, however many replicas, connections and attempts it takes; and a
- * replica that has used up its time once does not get that much again. Any thread, each with a question of its own.
+ * Divides {@code --timeout} among the replicas, connections and attempts of one admin request. A replica that has timed
+ * out before gets a smaller share. Thread-safe; each thread has its own deadline.
  */
 final class TimeLeft {
 
-    /** For a step that begins just before the end: with less, it would call a replica silent that is not. */
+    /**
+     * The minimum time for one step. With less, a step near the deadline could mark a healthy replica as unresponsive.
+     */
     private static final Duration STEP_MIN = Duration.ofSeconds(1);
 
-    /** Of the timeout, a replica that was silent gets one of so many parts to show that it is back. */
+    /** A previously unresponsive replica gets the timeout divided by this number to accept a connection. */
     private static final int SILENT_PARTS = 5;
 
     private final Duration timeout;
@@ -29,12 +31,12 @@ final class TimeLeft {
         this.nanoClock = nanoClock;
     }
 
-    /** As one question; within another one, as a part of that. */
+    /** Runs the request under one deadline. A nested call shares the outer deadline. */
     <T> T once(Supplier<T> question) {
         return within(timeout, question);
     }
 
-    /** As one question whose time is up: each step is tried once, and briefly. */
+    /** Runs the request with an expired deadline, so that each step gets one short attempt. */
     <T> T briefly(Supplier<T> question) {
         return within(Duration.ZERO, question);
     }
@@ -51,7 +53,7 @@ final class TimeLeft {
         }
     }
 
-    /** Of the question of this thread. */
+    /** Returns the time left for the current thread's request. */
     Duration left() {
         Long end = endNanos.get(Thread.currentThread());
         return end == null ? timeout : Duration.ofNanos(end - nanoClock.getAsLong());
@@ -62,16 +64,16 @@ final class TimeLeft {
     }
 
     /**
-     * A replica that is frozen, or whose machine is off, shows here.
+     * Returns the time allowed for connecting, which is where a frozen or powered-off replica is detected.
      *
-     * @param othersFollow whether other replicas can answer instead: half of the time stays for them
+     * @param othersFollow whether other replicas remain to be tried; half of the time is reserved for them
      */
     Duration toConnect(String address, boolean othersFollow) {
         Duration share = othersFollow ? left().dividedBy(2) : left();
         return step(wasSilent(address) ? shorter(share, timeout.dividedBy(SILENT_PARTS)) : share);
     }
 
-    /** All that is left: a search may take it. */
+    /** Returns the time allowed for a response. This is all remaining time, because a search may need it. */
     Duration toAnswer() {
         return step(left());
     }
@@ -85,7 +87,7 @@ final class TimeLeft {
         return one.compareTo(other) < 0 ? one : other;
     }
 
-    /** Notes whether the step got through to the replica, or failed with its time. */
+    /** Runs a connection attempt, and records whether the replica responded or timed out. */
     <T> T connect(String address, Duration time, Supplier<T> step) {
         long begunNanos = nanoClock.getAsLong();
         try {

@@ -14,13 +14,17 @@ import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
-/** The client ports, for users with the right to what they do. */
+/** Connects to the client ports of replicas for admin requests, and authenticates as a user. */
 final class UserDoor implements AdminDoor {
 
     private final boolean encrypted;
     private final SignedCalls calls;
 
-    /** @param settings with the user's access key */
+    /**
+     * Creates the transport.
+     *
+     * @param settings the client settings, including the user's access key
+     */
     UserDoor(ClientSettings settings) {
         this.encrypted = settings.tls();
         this.calls = new SignedCalls("argosy@" + ProcessHandle.current().pid(), settings);
@@ -53,7 +57,9 @@ final class UserDoor implements AdminDoor {
         throw explain(address, Status.DEADLINE_EXCEEDED);
     }
 
-    /** Once it is connected, or has failed: then the first call tells why. */
+    /**
+     * Runs the action once the channel has connected or failed. After a failure, the first request reports the cause.
+     */
     private static void whenSettled(ManagedChannel channel, Runnable action) {
         ConnectivityState state = channel.getState(true);
         if (state == ConnectivityState.IDLE || state == ConnectivityState.CONNECTING) {
@@ -68,7 +74,7 @@ final class UserDoor implements AdminDoor {
         return stub.withInterceptors(calls.signature());
     }
 
-    /** Fails if somebody on the way to the replica could read what it is sent. */
+    /** Fails unless the connection uses TLS or loopback, so that a secret cannot be intercepted. */
     void requirePrivate(String address) {
         if (encrypted) {
             return;

@@ -9,7 +9,11 @@ public final class Waits {
 
     private Waits() {}
 
-    /** @throws CommandFailure if the thread is interrupted */
+    /**
+     * Sleeps for the given time.
+     *
+     * @throws CommandFailure if the thread is interrupted
+     */
     public static void sleep(Duration time) {
         try {
             TimeUnit.NANOSECONDS.sleep(time.toNanos());
@@ -18,7 +22,7 @@ public final class Waits {
         }
     }
 
-    /** Returns once a sender that began at {@code startNanos} may have sent so many messages at this rate. */
+    /** Limits a sender's rate: blocks until {@code sent} messages are allowed since {@code startNanos}. */
     public static void pace(long startNanos, long sent, int perSecond) {
         long dueNanos = startNanos + sent * 1_000_000_000L / perSecond;
         for (long left = dueNanos - System.nanoTime(); left > 0; left = dueNanos - System.nanoTime()) {

@@ -2,7 +2,7 @@ package io.argosy.console;
 
 import io.argosy.admin.ClusterAccess;
 
-/** The access of one identity, the console itself or a logged-in user, to the cluster. */
+/** Runs queries and changes on the cluster for one identity: the console itself or a logged-in user. */
 public record Backend(ClusterReader reader, ChangeRunner changes) {
 
     public static Backend of(ClusterAccess cluster) {

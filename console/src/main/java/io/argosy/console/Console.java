@@ -22,9 +22,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The console's web server: a few files, and JSON under {@code api/}. A proxy may have it below any path, and pass that
- * path on or cut it off: so all addresses in answers are relative, and what stands before a file or {@code api/} in a
- * request does not count.
+ * The console's HTTP server, which serves static files and a JSON API under {@code api/}. A proxy may mount it under
+ * any path, with or without stripping the prefix. All URLs in responses are therefore relative, and any path prefix in
+ * a request is ignored.
  */
 public final class Console implements AutoCloseable {
 
@@ -68,10 +68,12 @@ public final class Console implements AutoCloseable {
     }
 
     /**
-     * @param http bound, and not started; from now on it is the console's, with its executor
-     * @param backend as the console itself, which may see everything
-     * @param users for those that log in, while the cluster has access control
-     * @param random makes the token, and the secrets of sessions
+     * Starts the console.
+     *
+     * @param http a bound server that has not been started; the console takes ownership of it and its executor
+     * @param backend the console's own, unrestricted access to the cluster
+     * @param users creates the backends of logged-in users while access control is enabled
+     * @param random the source of the access token and session secrets
      */
     public static Console start(
             HttpServer http, Backend backend, Backend.ForUser users, InstantSource clock, RandomGenerator random) {
@@ -93,7 +95,7 @@ public final class Console implements AutoCloseable {
         return console;
     }
 
-    /** What a person opens first; after that the tab remembers the token. */
+    /** Returns the URL to open first, which contains the access token. The browser tab then remembers the token. */
     public String address(String host) {
         String name = host.indexOf(':') >= 0 ? "[" + host + "]" : host;
         return "http://" + name + ":" + http.getAddress().getPort() + "/?token=" + door.token();
@@ -132,7 +134,7 @@ public final class Console implements AutoCloseable {
             } else if (FILES.containsKey(file)) {
                 file(exchange, file);
             } else {
-                // The page finds its files only from an address that ends with a slash.
+                // Redirect, because the page's relative URLs work only from an address that ends with a slash.
                 Optional<String> asked =
                         Optional.ofNullable(exchange.getRequestURI().getRawQuery());
                 headers.set(
@@ -140,12 +142,12 @@ public final class Console implements AutoCloseable {
                 exchange.sendResponseHeaders(302, -1);
             }
         } catch (RuntimeException e) {
-            // The browser sees a broken connection, and asks again.
+            // The browser sees a closed connection and retries.
             log.error("a request failed path={}", exchange.getRequestURI().getPath(), e);
         }
     }
 
-    /** With its slash. */
+    /** Returns the last path segment with its leading slash. */
     private static String lastOf(String path) {
         return "/" + path.substring(path.lastIndexOf('/') + 1);
     }
@@ -219,7 +221,7 @@ public final class Console implements AutoCloseable {
         try {
             return URLDecoder.decode(text, StandardCharsets.UTF_8);
         } catch (IllegalArgumentException e) {
-            return text; // A lone % stands for itself.
+            return text; // Treat a malformed % escape as literal text.
         }
     }
 }

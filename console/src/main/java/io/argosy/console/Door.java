@@ -6,13 +6,13 @@ import java.util.Optional;
 import java.util.random.RandomGenerator;
 
 /**
- * Lets in browsers with the token that the console printed at its start, unless the cluster has access control. Its
- * pages send it in a header, which no other site's page can do. It is no cookie: browsers send those to every port of a
- * host, so that other programs would get it.
+ * Authenticates browsers by the access token that the console prints at startup, for clusters without access control.
+ * Pages send the token in a header, which other sites cannot set. A cookie would leak, because browsers send cookies to
+ * every port of a host.
  */
 final class Door {
 
-    /** Sent by the pages with every question and every change. */
+    /** The header that the console's pages send with every API request. */
     static final String HEADER = "X-Argosy-Console";
 
     private static final int TOKEN_BYTES = 16;
@@ -33,7 +33,7 @@ final class Door {
         return Sessions.equal(header(exchange), token);
     }
 
-    /** What the pages prove themselves with; empty if they send nothing. */
+    /** Returns the token or session key from the request header, or an empty string. */
     static String header(HttpExchange exchange) {
         return Optional.ofNullable(exchange.getRequestHeaders().getFirst(HEADER))
                 .orElse("")

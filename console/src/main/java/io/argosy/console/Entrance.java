@@ -11,8 +11,8 @@ import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 
 /**
- * Decides who asks: while the cluster has access control, a user that has logged in, else a browser with the token that
- * the console printed. The token opens nothing then, and the other way round.
+ * Authenticates console requests: by login session if the cluster has access control, and otherwise by the access
+ * token. Only one of the two methods is accepted at a time.
  */
 final class Entrance {
 
@@ -24,9 +24,11 @@ final class Entrance {
     private final BiFunction<String, Backend, Api> forUser;
 
     /**
+     * Creates the authenticator.
+     *
      * @param wantsUsers whether the cluster has access control
-     * @param forToken does what the console itself may
-     * @param forUser does what the user of the commands may
+     * @param forToken the API with the console's own permissions
+     * @param forUser creates the API with a user's permissions
      */
     Entrance(
             BooleanSupplier wantsUsers,
@@ -43,7 +45,7 @@ final class Entrance {
         this.forUser = forUser;
     }
 
-    /** Answers the browser; empty if it must show first who asks. */
+    /** Returns the API for the request's identity, or empty if the request is not authenticated. */
     Optional<Api> letIn(HttpExchange exchange) {
         if (wantsUsers.getAsBoolean()) {
             return sessions.of(exchange).map(Sessions.Session::api);
@@ -51,7 +53,7 @@ final class Entrance {
         return door.letsIn(exchange) ? Optional.of(forToken) : Optional.empty();
     }
 
-    /** What a browser must show. */
+    /** Returns the 401 response, which says whether a login or the token is required. */
     Api.Reply refusal() {
         boolean user = wantsUsers.getAsBoolean();
         ObjectNode body = Api.error(
@@ -61,9 +63,9 @@ final class Entrance {
         return new Api.Reply(401, body.put("wants", user ? "user" : "token"));
     }
 
-    /** @param request with a user and its secret; the answer has the key of the pages */
+    /** Logs in the user whose name and secret the request contains. The response contains the session key. */
     Api.Reply logIn(HttpExchange exchange, JsonNode request) {
-        // A form of another site's page cannot send this header, and so cannot log somebody in as another user.
+        // Prevent login CSRF: a form on another site cannot send this header.
         if (!wantsUsers.getAsBoolean() || Door.header(exchange).isEmpty()) {
             return refusal();
         }
@@ -76,7 +78,8 @@ final class Entrance {
         try {
             var caller = backend.reader().report(new DescribeCaller()).caller();
             if (!caller.getUser().equals(user)) {
-                // The console's own certificate may speak for it where the user's name cannot be signed with.
+                // The cluster may have authenticated the console's own certificate instead, if the user name cannot be
+                // used in a signature.
                 return new Api.Reply(403, Api.error("there is no such user"));
             }
         } catch (CommandFailure e) {

@@ -16,8 +16,9 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 
 /**
- * Changes may take long, such as dead letters that go back at a hundred a second: they go on without the page that
- * began them. A user can run no more commands than there are free slots, so one user cannot take all of them.
+ * Runs the console's commands on background threads, so that a long command such as a rate-limited redrive outlives its
+ * HTTP request. A user can start a command only while holding fewer slots than are free, so one user cannot take all of
+ * them.
  */
 final class Jobs implements AutoCloseable {
 
@@ -25,7 +26,7 @@ final class Jobs implements AutoCloseable {
 
     private final Duration patience;
 
-    /** The user of each running command, which bounds the threads. Guarded by itself. */
+    /** The user of each running command. The list's size bounds the number of threads. Guarded by itself. */
     private final List<String> running = new ArrayList<>();
 
     private final ThreadPoolExecutor threads =
@@ -35,15 +36,19 @@ final class Jobs implements AutoCloseable {
                 return thread;
             });
 
-    /** @param patience how long a page waits for the outcome */
+    /**
+     * Creates a runner.
+     *
+     * @param patience how long a request waits for a command's result
+     */
     Jobs(Duration patience) {
         this.patience = patience;
     }
 
     /**
-     * Returns the outcome; empty if the command is still running.
+     * Runs a command, and returns its result, or empty if it is still running after the wait.
      *
-     * @param user empty if the console has no logins: then there is no other user to leave slots for
+     * @param user the user's name; empty if the console has no logins, in which case all slots may be used
      */
     Optional<ChangeRunner.Answer> run(String user, Supplier<ChangeRunner.Answer> change) {
         synchronized (running) {
@@ -67,7 +72,7 @@ final class Jobs implements AutoCloseable {
             throw new CompletionException(e.getCause());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            return Optional.empty(); // The console ends.
+            return Optional.empty(); // The console is shutting down.
         }
     }
 

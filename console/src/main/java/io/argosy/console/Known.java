@@ -25,14 +25,14 @@ import java.util.Set;
 import java.util.function.Function;
 
 /**
- * What the console saw of the cluster last.
+ * The console's latest snapshot of the cluster.
  *
- * @param atMillis when
- * @param cluster empty if no server has responded yet
- * @param letters of all consumer groups that have a topic for dead letters, deleted ones as well
- * @param lacks which broker groups have not answered, in the command's words; empty if all have
- * @param problem why newer figures are missing; empty if they are not
- * @param down they are missing because no broker answers
+ * @param atMillis when the snapshot was taken
+ * @param cluster the cluster status; empty if no server has responded yet
+ * @param letters the counts of all dead-letter queues, including those of deleted consumer groups
+ * @param lacks the warnings about broker groups that did not respond; empty if all responded
+ * @param problem why the latest poll failed; empty if it succeeded
+ * @param down whether the poll failed because no broker responds
  */
 record Known(
         long atMillis,
@@ -53,12 +53,12 @@ record Known(
         letters = List.copyOf(letters);
     }
 
-    /** The same figures, because newer ones did not come. */
+    /** Returns the same data, marked as stale because a poll failed. */
     Known withProblem(String why, boolean noBroker) {
         return new Known(atMillis, cluster, topics, groups, letters, lacks, Optional.of(why), noBroker);
     }
 
-    /** Replicas may tell how they are while nothing else is known. */
+    /** Returns a copy with a newer cluster status, which may be available even if the other queries fail. */
     Known withCluster(Status status) {
         return new Known(atMillis, Optional.of(status), topics, groups, letters, lacks, problem, down);
     }
@@ -67,7 +67,10 @@ record Known(
         return cluster.map(Status::troubles).orElse(List.of());
     }
 
-    /** All there are, the worst first. Without a broker that is the only one: what was seen before may be over. */
+    /**
+     * Returns all health issues, most severe first. If no broker responds, that is the only issue, because the others
+     * may be outdated.
+     */
     List<Trouble> troubles() {
         if (down) {
             return List.of(new Trouble(TroubleKind.NO_BROKER, "", problem.orElseThrow()));
@@ -81,9 +84,9 @@ record Known(
     }
 
     /**
-     * What is left for somebody who may see these topics and consumer groups alone.
+     * Returns the snapshot restricted to the topics and consumer groups that a user may see.
      *
-     * @param seen as {@code argosy cluster status} tells it to them
+     * @param seen the cluster status as queried by that user
      */
     Known only(Status seen, Set<String> topicNames, Set<String> groupNames) {
         return new Known(
@@ -103,14 +106,17 @@ record Known(
                 down);
     }
 
-    /** Whether leaders told the figures of all broker groups: else sums over the cluster are not known. */
+    /** Returns whether all broker groups reported statistics, which cluster-wide totals require. */
     boolean isWhole() {
         return lacks.isEmpty()
                 && topics.stream().allMatch(topic -> topic.messages.isPresent())
                 && groups.stream().allMatch(group -> group.facts.seen().known());
     }
 
-    /** Of all topics or groups; one that is new has no rate yet, and adds nothing. */
+    /**
+     * Sums a rate over topics or consumer groups, skipping new ones that have no rate yet. Empty if the snapshot is
+     * incomplete.
+     */
     <T> OptionalDouble sum(List<T> all, Function<T, OptionalDouble> rate) {
         return isWhole()
                 ? Rates.sum(
@@ -121,7 +127,7 @@ record Known(
                 : OptionalDouble.empty();
     }
 
-    /** Of all consumer groups. */
+    /** Returns the total number of dead-letter messages not yet redriven, or empty if it is unknown. */
     OptionalLong waitingLetters() {
         return lacks.isEmpty()
                         && letters.stream().allMatch(each -> each.waiting().isPresent())
@@ -142,11 +148,11 @@ record Known(
     }
 
     /**
-     * A topic in all its broker groups.
+     * A topic, aggregated over its broker groups.
      *
-     * @param row of the first group in {@code argosy topic list}
-     * @param messages that it holds; empty if no leader tells
-     * @param rate messages a second that arrive; empty until it is known
+     * @param row the listing of the topic in its first broker group
+     * @param messages the number of stored messages; empty if a broker group did not report it
+     * @param rate the incoming messages per second; empty until measured
      */
     record Topic(
             String name,
@@ -158,13 +164,13 @@ record Known(
             Past past) {}
 
     /**
-     * A consumer group in all broker groups.
+     * A consumer group, aggregated over all broker groups.
      *
-     * @param facts what is known of it without a question; nothing if its state is unknown
-     * @param whole all broker groups have answered
-     * @param rows of {@code argosy group list}, one for each broker group where it has read
-     * @param speeds of each of its counters
-     * @param letters dead letters that have not gone back yet; empty if that is not known
+     * @param facts the measurements from polling, without the group's description
+     * @param whole whether all broker groups responded
+     * @param rows one sample for each broker group in which the group has read
+     * @param speeds the rates for each broker group and topic
+     * @param letters the number of dead-letter messages not yet redriven; empty if unknown
      */
     record Group(
             GroupFacts facts,
@@ -179,7 +185,10 @@ record Known(
             return facts.name();
         }
 
-        /** Where no server answers, much may wait. */
+        /**
+         * Returns the group's health. It never counts as keeping up while a broker group is unreachable, because lag
+         * may be hidden there.
+         */
         GroupState state() {
             GroupState state = facts.state();
             return whole || state != GroupState.KEEPS ? state : GroupState.UNKNOWN;
@@ -189,7 +198,7 @@ record Known(
             return rows.stream().map(GroupRow::brokerGroup).toList();
         }
 
-        /** With the state and the figures that it has in one of its topics. */
+        /** Returns the consumer group with its state and statistics limited to one topic. */
         Group in(String topic) {
             if (topics.equals(List.of(topic))) {
                 return this;
@@ -203,7 +212,11 @@ record Known(
         }
     }
 
-    /** @param json the status for the cluster page */
+    /**
+     * The broker groups and health issues of the cluster.
+     *
+     * @param json the status document for the cluster page
+     */
     record Status(List<ClusterDescription.Group> groups, List<Trouble> troubles, JsonNode json) {
         static final Status HIDDEN = new Status(List.of(), List.of(), Json.object());
 

@@ -9,8 +9,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One answer for all who ask within a few seconds: it is much work for the cluster. Any thread; the others wait for the
- * first.
+ * Caches the result or failure of an expensive query for a few seconds. Thread-safe; concurrent callers wait for one
+ * execution.
  */
 final class Lately<R extends Report> {
 

@@ -17,7 +17,9 @@ import java.util.OptionalDouble;
 import java.util.OptionalLong;
 import java.util.function.Function;
 
-/** Topics and consumer groups as the pages get them: sorted, searched and in pieces. */
+/**
+ * Filters, sorts and paginates lists of topics and consumer groups, and converts them to JSON for the console's pages.
+ */
 final class Lists {
 
     static final int PAGE = 25;
@@ -64,7 +66,7 @@ final class Lists {
         };
     }
 
-    /** The worst first: what is wrong, then what is late, then the rest. */
+    /** Returns the requested sort order. The default is critical groups first, then lagging groups, then the rest. */
     static Comparator<Group> groupOrder(Map<String, String> query) {
         Comparator<Group> byName = Comparator.comparing(Group::name);
         Comparator<Group> byLag = Comparator.comparingLong(
@@ -81,7 +83,11 @@ final class Lists {
         };
     }
 
-    /** @param nowMillis up to when its rates are shown */
+    /**
+     * Converts a topic to JSON.
+     *
+     * @param nowMillis the end time of its rate history
+     */
     static ObjectNode json(Topic topic, long nowMillis) {
         ObjectNode node = Json.object()
                 .put("name", topic.name())
@@ -137,8 +143,8 @@ final class Lists {
     }
 
     /**
-     * How many groups are wrong, how many are late or paused, and of how many nothing is known: a page shows some of
-     * them only.
+     * Adds the numbers of critical, lagging, paused and unknown consumer groups, because a page lists only some of the
+     * groups.
      */
     static void putStates(ObjectNode node, List<Group> groups) {
         node.put(
@@ -155,7 +161,7 @@ final class Lists {
         return groups.stream().filter(group -> group.state() == state).count();
     }
 
-    /** Null while it is not known: 0 would be a lie. */
+    /** Adds the value, or null if it is unknown, so that it cannot be mistaken for 0. */
     static void put(ObjectNode node, String field, OptionalDouble value) {
         if (value.isPresent()) {
             node.put(field, value.getAsDouble());

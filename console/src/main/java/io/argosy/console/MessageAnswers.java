@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 
-/** Single messages, for the pages. */
+/** Serves the console's message search and message trace pages. */
 final class MessageAnswers {
 
     private static final int SKIP_MAX = 100_000;
@@ -25,7 +25,10 @@ final class MessageAnswers {
         this.reader = reader;
     }
 
-    /** If no topic is named: those of all topics that have the key, and without a key those of the busiest one. */
+    /**
+     * Adds one page of search results. Without a topic, searches all topics for the key, or lists the busiest topic if
+     * there is no key either.
+     */
     void list(ObjectNode answer, Known known, Map<String, String> query) {
         String topic = query.getOrDefault("topic", "");
         String key = query.getOrDefault("key", "");
@@ -61,8 +64,8 @@ final class MessageAnswers {
     }
 
     /**
-     * Where the next page begins: with the last time on this one, of which some were shown. Many messages have the same
-     * time, since they are stored in batches.
+     * Adds the cursor for the next page: the last timestamp on this page, and how many messages with that timestamp
+     * were shown. Messages stored in one batch share a timestamp.
      */
     private static void older(ObjectNode older, List<ShownMessage> seen) {
         Instant last = seen.get(seen.size() - 1).storedAt();
@@ -71,13 +74,13 @@ final class MessageAnswers {
         older.put("to", to).put("skip", shown);
     }
 
-    /** Pages name the zone of their reader. A time without one is UTC: no reader knows that of this machine. */
+    /** Interprets a time without a zone as UTC, because users do not know the console machine's time zone. */
     private static String zoned(String time) {
         return time.replaceFirst("^\\d{4}-\\d\\d-\\d\\d$", "$0T00:00")
                 .replaceFirst("^(\\d{4}-\\d\\d-\\d\\d)[T ]([\\d:.]+)$", "$1T$2Z");
     }
 
-    /** Of those with the last time before {@code to}, how many were on pages before this one. */
+    /** Returns how many messages with the cursor's timestamp were shown on earlier pages. */
     private static int skip(Map<String, String> query) {
         return Math.min(Lists.number(query.getOrDefault("skip", "0")), SKIP_MAX);
     }

@@ -4,10 +4,13 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import java.util.Arrays;
 import java.util.concurrent.TimeUnit;
 
-/** One figure over the last 24 hours: two hours by the minute, the whole day by five minutes. Not thread-safe. */
+/**
+ * The history of one metric: two hours at one-minute resolution, and 24 hours at five-minute resolution. Not
+ * thread-safe.
+ */
 final class Past {
 
-    /** What a page shows of it. */
+    /** The time ranges that a chart can show. */
     enum Span {
         TWO_HOURS(TimeUnit.MINUTES.toMillis(1), 120),
         DAY(TimeUnit.MINUTES.toMillis(5), 288);
@@ -29,7 +32,7 @@ final class Past {
         coarse.add(nowMillis, value);
     }
 
-    /** The oldest first, up to now; null where nothing was measured. */
+    /** Appends the values up to now, oldest first, with null for intervals without a measurement. */
     void writeTo(ArrayNode values, long nowMillis, Span span) {
         Ring ring = span == Span.DAY ? coarse : fine;
         long last = nowMillis / span.stepMillis;
@@ -43,7 +46,7 @@ final class Past {
         }
     }
 
-    /** The newest value of each step. */
+    /** A ring buffer that holds the latest value of each interval. */
     private static final class Ring {
 
         private final long stepMillis;

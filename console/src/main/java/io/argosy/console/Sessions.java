@@ -14,25 +14,24 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 
 /**
- * Users that have logged in. A browser proves it with two things: a cookie, which no script can read, and a key, which
- * the pages keep and send in a header. The cookie alone opens nothing, as browsers also send it with requests of other
- * programs' pages on this host, and to those programs.
+ * The login sessions of the console. A request must carry both an HttpOnly cookie and a session key in a header. The
+ * cookie alone is not enough, because browsers share cookies with other programs on the same host.
  */
 final class Sessions {
 
-    /** Without a request, such as a page makes every few seconds. */
+    /** The time without requests after which a session expires. An open page polls every few seconds. */
     static final Duration IDLE = Duration.ofMinutes(30);
 
-    /** After that a user logs in again, whatever it does. */
+    /** The maximum lifetime of a session, regardless of activity. */
     static final Duration LONGEST = Duration.ofHours(12);
 
     private static final int SECRET_BYTES = 32;
 
     /**
-     * One user in one browser.
+     * The session of one user in one browser.
      *
-     * @param id in its cookie
-     * @param key of its pages
+     * @param id the value of the cookie
+     * @param key the value that the pages send in a header
      */
     record Session(String id, String key, Api api, long beganMillis) {}
 
@@ -47,14 +46,18 @@ final class Sessions {
     private final RandomGenerator random;
     private final String cookie;
 
-    /** @param port of this console: another one on the same host has sessions of its own */
+    /**
+     * Creates an empty session store.
+     *
+     * @param port the console's port, which makes the cookie name unique among consoles on one host
+     */
     Sessions(InstantSource clock, RandomGenerator random, int port) {
         this.clock = clock;
         this.random = random;
         this.cookie = "argosy-console-" + port;
     }
 
-    /** Its user has proved who it is. The answer to the exchange sets the cookie. */
+    /** Starts a session for an authenticated user, and sets the cookie in the response. */
     Session begin(HttpExchange exchange, Api api) {
         long nowMillis = clock.millis();
         all.values().removeIf(seen -> seen.isOver(nowMillis));
@@ -64,7 +67,7 @@ final class Sessions {
         return session;
     }
 
-    /** That of the browser that asks; empty if it has none, or if that is over. */
+    /** Returns the request's session and refreshes its idle timer. Empty if there is no session or it has expired. */
     Optional<Session> of(HttpExchange exchange) {
         long nowMillis = clock.millis();
         String key = Door.header(exchange);
@@ -84,9 +87,12 @@ final class Sessions {
         setCookie(exchange, "", 0);
     }
 
-    /** Without a path it is for the folder of the request, which is {@code api} wherever a proxy has the console. */
+    /**
+     * Sets the cookie without a path, so that it applies to the {@code api} directory wherever a proxy mounts the
+     * console.
+     */
     private void setCookie(HttpExchange exchange, String value, long seconds) {
-        // Only the browser knows whether a proxy has TLS.
+        // Use the Origin header, because only the browser knows whether a proxy terminates TLS.
         boolean tls =
                 String.valueOf(exchange.getRequestHeaders().getFirst("Origin")).startsWith("https://");
         exchange.getResponseHeaders()
@@ -96,7 +102,7 @@ final class Sessions {
                                 + (tls ? "; Secure" : ""));
     }
 
-    /** A browser may have several of that name, for different paths. */
+    /** Returns all values of the session cookie. A browser may send several, for different paths. */
     private Stream<String> cookies(HttpExchange exchange) {
         return exchange.getRequestHeaders().getOrDefault("Cookie", List.of()).stream()
                 .flatMap(line -> Stream.of(line.split(";", -1)))

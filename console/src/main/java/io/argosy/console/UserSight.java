@@ -12,8 +12,8 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
- * What the console knows of the cluster, as far as a user may see it. The cluster judges that: its lists, asked as the
- * user, hold what the user may describe.
+ * Filters the cluster snapshot to what one user may see. The cluster decides this: lists queried as the user contain
+ * only the resources that the user may describe.
  */
 final class UserSight implements Supplier<Known> {
 
@@ -22,7 +22,11 @@ final class UserSight implements Supplier<Known> {
     private final Lately<Listing<ListTopics.Row>> topics;
     private final Lately<Listing<GroupRow>> groups;
 
-    /** @param reader as the user */
+    /**
+     * Creates a filtered view.
+     *
+     * @param reader runs queries as the user
+     */
     UserSight(Watcher watcher, ClusterReader reader, LongSupplier nanoClock) {
         this.watcher = watcher;
         this.cluster = new Lately<>(reader, Watcher.STATUS, nanoClock);
@@ -37,7 +41,7 @@ final class UserSight implements Supplier<Known> {
             return all;
         }
         if (all.down()) {
-            // No broker is there to judge what the user may see.
+            // No broker is available to check the user's permissions, so show nothing.
             return all.only(Known.Status.HIDDEN, Set.of(), Set.of());
         }
         try {

@@ -40,20 +40,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Looks at the cluster every few seconds, so that a page is there at once however much there is, and remembers rates
- * and lag for a day. A cluster that takes long to answer is asked less often.
+ * Polls the cluster every few seconds on its own thread, so that pages load from a cached snapshot, and keeps a day of
+ * rate and lag history. A slow cluster is polled less often.
  */
 final class Watcher implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(Watcher.class);
 
-    /** It spends at most a tenth of its time asking. */
+    /** The pause between polls as a multiple of the last poll's duration, which limits the load on the cluster. */
     private static final int PAUSE_FACTOR = 10;
 
-    /** Also a cluster that answers slowly, because a machine is off, is looked at so often. */
+    /** The maximum pause between polls, even if a poll is slow because a machine is down. */
     private static final Duration PAUSE_MAX = Duration.ofSeconds(20);
 
-    /** It looks at consumer groups itself, again and again: that tells more than one look. */
+    /**
+     * The status query. It skips consumer groups, because the watcher's repeated samples give better results for them.
+     */
     static final DescribeCluster STATUS = new DescribeCluster(false);
 
     private final ClusterReader reader;
@@ -63,10 +65,10 @@ final class Watcher implements AutoCloseable {
     private final Map<String, Past> pasts = new HashMap<>();
     private final Map<String, Rates> rates = new HashMap<>();
 
-    /** Of each consumer group in each broker group, what was seen of it last. */
+    /** The previous sample of each consumer group in each broker group. */
     private final Map<String, GroupRow> before = new HashMap<>();
 
-    /** What the lists told of dead letters when these were counted last. */
+    /** The dead-letter and redrive statistics at the time of the last count, used to detect changes. */
     private List<Object> letterSigns = List.of();
 
     private List<LetterSum> lettersCounted = List.of();
@@ -74,7 +76,10 @@ final class Watcher implements AutoCloseable {
     private volatile Known known = Known.NOTHING;
     private volatile boolean guarded;
 
-    /** Until then nothing is shown: the console sees everything, and the token may have to open nothing. */
+    /**
+     * Whether the access control mode is known. Nothing is shown before that, because the token must not grant access
+     * if logins are required.
+     */
     private boolean knowsAccess;
 
     Watcher(ClusterReader reader, InstantSource clock, Duration pause) {
@@ -96,18 +101,18 @@ final class Watcher implements AutoCloseable {
         return known;
     }
 
-    /** Whether the cluster has access control, also while it only counts what that would refuse. */
+    /** Returns whether the cluster's access control mode is {@code log} or {@code on}. */
     boolean isGuarded() {
         return guarded;
     }
 
-    /** Something was changed: it should show soon. */
+    /** Schedules an immediate poll, so that a change appears promptly. */
     void lookSoon() {
         thread.execute(this::look);
     }
 
     /**
-     * Somebody moved one of these groups: what it passed over was not taken, and its rates begin again.
+     * Restarts the rate measurement after an offset reset, so that skipped messages do not count as consumed.
      */
     void moved(String group) {
         thread.execute(() -> rates.forEach((key, rate) -> {
@@ -130,7 +135,7 @@ final class Watcher implements AutoCloseable {
         }
     }
 
-    /** As it was before, if the cluster does not tell now. */
+    /** Updates the access control mode. Keeps the previous mode if the query fails. */
     private void lookAtAccess() {
         try {
             guarded = reader.report(new DescribeCaller()).caller().getAccess() != AccessMode.ACCESS_MODE_OFF;
@@ -143,7 +148,7 @@ final class Watcher implements AutoCloseable {
         }
     }
 
-    /** On its thread, and in tests. */
+    /** Polls the cluster once. Runs on the watcher's thread, or directly in tests. */
     void look() {
         Known old = known;
         boolean hasBroker = false;
@@ -180,7 +185,7 @@ final class Watcher implements AutoCloseable {
         }
     }
 
-    /** Without one, each further question would take its whole time. */
+    /** Fails if no broker responds, because each further query would wait for its timeout. */
     private static void requireBroker(Known.Status cluster) {
         List<String> gone = cluster.troubles().stream()
                 .filter(trouble -> trouble.kind() == TroubleKind.NO_BROKER)
@@ -194,7 +199,8 @@ final class Watcher implements AutoCloseable {
     private List<Topic> topics(List<ListTopics.Row> items, long nowMillis, boolean whole) {
         List<Topic> topics = new ArrayList<>();
         GroupSum.groupBy(items, row -> row.topic().name()).forEach((name, rows) -> {
-            // Of each broker group: what one of them lacks for a moment must not look like messages that come at once.
+            // Measure each broker group separately, so that its return after an outage does not look like a burst of
+            // messages.
             List<OptionalDouble> measured =
                     rows.stream().map(row -> written(row, nowMillis)).toList();
             OptionalDouble rate = Rates.sum(measured, each -> each);
@@ -245,7 +251,10 @@ final class Watcher implements AutoCloseable {
         return groups;
     }
 
-    /** Counting reads letters: it is done again only when some have come, have gone back or were deleted. */
+    /**
+     * Returns the dead-letter counts. Counting reads messages, so it is repeated only after a dead-letter queue or its
+     * redrive offsets have changed.
+     */
     private List<LetterSum> letters(List<ListTopics.Row> topics, List<GroupRow> groups) {
         List<Object> signs = new ArrayList<>();
         topics.stream()
@@ -293,19 +302,19 @@ final class Watcher implements AutoCloseable {
         return new Group(facts, whole, rows, speeds, letters, List.copyOf(topics), past);
     }
 
-    /** Whether the figures have changed by something else than messages that arrive and are taken. */
+    /** Returns whether the counters changed for a reason other than sending and consuming, such as an offset reset. */
     private static boolean isMoved(GroupRow last, GroupRow row) {
         GroupFigures before = last.figures();
         GroupFigures now = row.figures();
         boolean deserted = before.getClients() == 0 && now.getClients() == 0;
-        return !before.getTopicsList().equals(now.getTopicsList()) // An old topic brings all its messages at once.
+        return !before.getTopicsList().equals(now.getTopicsList()) // Subscribing to an existing topic adds all its messages at once.
                 || now.getDeletedUnread() < before.getDeletedUnread()
                 || (deserted
                         && Counter.of(row.total()).taken()
                                 != Counter.of(last.total()).taken());
     }
 
-    /** What was deleted takes no memory. */
+    /** Drops the history and rates of deleted topics and consumer groups. */
     private void forget(Known next) {
         Set<String> names = new HashSet<>();
         Set<String> rows = new HashSet<>();

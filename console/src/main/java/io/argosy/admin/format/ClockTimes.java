@@ -7,7 +7,7 @@ import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
 import java.util.Locale;
 
-/** Times as the clock on the user's wall shows them: with the day only if that is not today. */
+/** Formats times in the local time zone, with the date only if it is not today. */
 public final class ClockTimes {
 
     private static final DateTimeFormatter TODAY = DateTimeFormatter.ofPattern("HH:mm", Locale.ROOT);

@@ -7,8 +7,8 @@ import java.io.Writer;
 import java.util.Locale;
 
 /**
- * Shows control characters as text, {@code \}{@code u001b} for ESC: what a message contains must not command the
- * terminal of the reader. Inside of JSON the text still means the same character.
+ * Escapes control characters, such as ESC as {@code \}{@code u001b}, so that message content cannot control the
+ * reader's terminal. Inside JSON, the escape denotes the same character.
  */
 public final class ControlCharacters extends FilterWriter {
 
@@ -21,7 +21,7 @@ public final class ControlCharacters extends FilterWriter {
         return new PrintWriter(new ControlCharacters(out));
     }
 
-    /** All of them, line ends and tabs too, so that the text stays one line. */
+    /** Escapes all control characters, including line breaks and tabs, so that the text stays on one line. */
     public static String shown(String text) {
         if (text.chars().noneMatch(Character::isISOControl)) {
             return text;

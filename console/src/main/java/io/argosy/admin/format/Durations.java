@@ -12,7 +12,7 @@ public final class Durations {
 
     private Durations() {}
 
-    /** Empty if it is none. */
+    /** Parses a duration, or returns empty if the text is invalid. */
     public static Optional<Duration> parse(String text) {
         Matcher matcher = TEXT.matcher(text);
         if (!matcher.matches()) {
@@ -29,7 +29,7 @@ public final class Durations {
                 });
     }
 
-    /** In the unit that says enough, for people. */
+    /** Formats a duration approximately, in the largest unit of which it has at least two. */
     public static String about(Duration duration) {
         if (duration.compareTo(Duration.ofMinutes(2)) < 0) {
             return duration.toSeconds() + "s";

@@ -11,8 +11,8 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * What a list tells of each item, named once: as a column of the table, as a field of the JSON, or as both. If a value
- * is an empty {@link Optional}, its cell is empty, and JSON lacks the field.
+ * Defines how the items of a list are shown: as table columns, as JSON fields, or both. An empty {@link Optional} value
+ * yields an empty cell and omits the JSON field.
  */
 public final class Fields<T> {
 
@@ -26,7 +26,7 @@ public final class Fields<T> {
 
     private record Named<T>(String name, Function<T, ?> value) {}
 
-    /** A column and a field of JSON. */
+    /** Adds a value as both a table column and a JSON field. */
     public Fields<T> both(String title, String name, Function<T, ?> value) {
         return both(title, name, value, Look.PLAIN);
     }
@@ -49,12 +49,12 @@ public final class Fields<T> {
         return this;
     }
 
-    /** A text that JSON lacks if it is empty. */
+    /** Adds a JSON string field that is omitted when empty. */
     public Fields<T> said(String name, Function<T, String> value) {
         return json(name, item -> Optional.of(value.apply(item)).filter(text -> !text.isEmpty()));
     }
 
-    /** All that others tell of a part of the item. */
+    /** Adds all JSON fields that another definition has for a part of the item. */
     public <P> Fields<T> json(Function<T, P> part, Fields<P> others) {
         others.fields.forEach(field -> json(field.name, part.andThen(field.value)));
         return this;
@@ -64,13 +64,13 @@ public final class Fields<T> {
         return into(Json.object(), item);
     }
 
-    /** Adds the fields to those that the body has. */
+    /** Adds the item's fields to an existing JSON object. */
     public ObjectNode into(ObjectNode body, T item) {
         fields.forEach(field -> given(field.value, item).ifPresent(value -> body.set(field.name, Json.tree(value))));
         return body;
     }
 
-    /** As a part of something else. */
+    /** Returns the items as a JSON array. */
     public ArrayNode array(Collection<? extends T> items) {
         return Json.MAPPER
                 .createArrayNode()

@@ -20,7 +20,7 @@ public final class Json {
         return MAPPER.createObjectNode();
     }
 
-    /** Of a text, a number, a flag, JSON, or a list of those. A time is a text. */
+    /** Converts a string, number, boolean, JSON node or list into JSON. An instant becomes a string. */
     static JsonNode tree(Object value) {
         if (value instanceof JsonNode node) {
             return node;

@@ -1,16 +1,16 @@
 package io.argosy.admin.format;
 
 /**
- * What is special about a column of a table, beginning with {@link #PLAIN}. On a terminal that is too narrow for all of
- * them some are left out. What people copy, names, ids and handles, is never broken.
+ * The layout of a table column, derived from {@link #PLAIN}. On a narrow terminal, some columns are dropped or wrapped.
+ * Values that users copy, such as names, IDs and handles, are never wrapped.
  *
- * @param place in the table, from 0, if it is not the one that JSON has; else negative
- * @param leftOut 1 for the column that is left out first, 2 for the next one; 0 for one that stays
- * @param text whether it is broken between words
- * @param handle whether it gets a line of its own under each row
- * @param sparse whether it is shown only if one of its cells says something
- * @param absent what a cell says if there is no value
- * @param name whether its numbers are names, and begin at the left as those do
+ * @param place the 0-based position in the table, or negative to keep the declaration order
+ * @param leftOut the order in which columns are dropped, starting with 1; 0 for a column that is always shown
+ * @param text whether the cells may be wrapped
+ * @param handle whether the cell moves to its own line below the row if the table is too wide
+ * @param sparse whether the column is hidden if all its cells are empty
+ * @param absent the text of a cell without a value
+ * @param name whether numeric values are identifiers, and therefore left-aligned
  */
 public record Look(int place, int leftOut, boolean text, boolean handle, boolean sparse, String absent, boolean name) {
 

@@ -9,17 +9,17 @@ import java.time.ZoneId;
 import java.time.format.DateTimeParseException;
 import java.util.Optional;
 
-/** Times as people write them. */
+/** Parses time arguments, which are absolute times or durations before now. */
 public final class PastTime {
 
-    /** For messages and help. */
+    /** Examples of the accepted formats, for help texts and error messages. */
     public static final String EXAMPLES =
             "2026-01-31T12:00:00Z, 2026-01-31T12:00:00 or 12:00 (local time), 1h (one hour ago), today,"
                     + " yesterday or 2026-01-31 (local midnight)";
 
     private PastTime() {}
 
-    /** Empty if it is none. */
+    /** Parses a time in any accepted format, or returns empty if the text is invalid. */
     public static Optional<Instant> of(String text) {
         return of(text, Instant.now(), ZoneId.systemDefault());
     }
@@ -36,7 +36,10 @@ public final class PastTime {
         return ago.isPresent() ? ago.map(now::minus) : exact(text).or(() -> local(text, today, zone));
     }
 
-    /** Also as the console shows it: without the day if that is today, and without the year if it is this one. */
+    /**
+     * Parses a local date or time. The date may be omitted for today and the year for this year, as the console
+     * displays times.
+     */
     private static Optional<Instant> local(String text, LocalDate today, ZoneId zone) {
         String whole = text.replaceFirst("^\\d\\d:", today + "T$0")
                 .replaceFirst("^\\d\\d-\\d\\d\\b", today.getYear() + "-$0")
@@ -51,7 +54,7 @@ public final class PastTime {
         }
     }
 
-    /** With its zone; empty if it is none. */
+    /** Parses a time with a zone offset, or returns empty if the text is invalid. */
     public static Optional<Instant> exact(String text) {
         try {
             return Optional.of(OffsetDateTime.parse(text.replace(' ', 'T')).toInstant());

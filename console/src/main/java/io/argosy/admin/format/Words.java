@@ -9,7 +9,7 @@ public final class Words {
 
     private Words() {}
 
-    /** Such as "1 message" and "5,000 messages". */
+    /** Formats a count with its noun, such as "1 message" or "5,000 messages". */
     public static String count(long value, String thing) {
         return number(value) + " " + thing + (value == 1 ? "" : "s");
     }
@@ -24,7 +24,7 @@ public final class Words {
         return format("%,d", value);
     }
 
-    /** Roughly: things are late by seconds or by a year. */
+    /** Formats a time span, rounded to seconds, minutes or hours. */
     public static String span(double seconds) {
         if (seconds >= 7_200) {
             return count(Math.round(seconds / 3_600), "hour");
@@ -32,7 +32,7 @@ public final class Words {
         return seconds >= 120 ? count(Math.round(seconds / 60), "minute") : count(Math.round(seconds), "second");
     }
 
-    /** Such as "30 messages per second" and "one message every 20 seconds". */
+    /** Formats a rate, such as "30 messages per second" or "one message every 20 seconds". */
     public static String pace(double perSecond) {
         return perSecond > 0 && perSecond <= 0.5
                 ? "one message every " + span(1 / perSecond)
@@ -44,8 +44,8 @@ public final class Words {
     }
 
     /**
-     * The names as a shell takes them at the end of a command: '|' and a leading '-' are legal in names, and anything
-     * in filters.
+     * Formats names as the final arguments of a shell command. Quotes special characters, and inserts {@code --} if a
+     * name starts with a dash.
      */
     public static String last(String... names) {
         StringBuilder words = new StringBuilder();

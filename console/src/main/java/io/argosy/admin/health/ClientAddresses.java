@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Tries the addresses that clients are given. No server can: behind a container's or a cloud's network it runs well,
- * and only its clients find nothing there.
+ * Checks that the client addresses that replicas advertise are reachable from this machine. A server cannot check this
+ * itself: behind container or cloud networking, it looks healthy while clients cannot connect.
  */
 public final class ClientAddresses {
 
@@ -22,7 +22,10 @@ public final class ClientAddresses {
                 .toList();
     }
 
-    /** One that knows no leader, or has not caught up yet, may have its port closed: that is another trouble. */
+    /**
+     * Returns whether the replica should be accepting clients. A leaderless or lagging replica may close its port,
+     * which is reported as another issue.
+     */
     private static boolean takesClients(SeenReplica each, List<SeenReplica> seen) {
         return each.group().leaderId().isPresent()
                 && each.replica().connected()

@@ -23,10 +23,9 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * What there is to say of a cluster, a line each: what it is, what is done about it, and what is left to do. Has the
- * rules for broker groups and replicas.
+ * The health issues of a cluster. Also contains the rules that detect the issues of broker groups and replicas.
  *
- * @param troubles the worst first
+ * @param troubles the issues, most severe first
  */
 public record ClusterHealth(List<Trouble> troubles) {
 
@@ -78,7 +77,11 @@ public record ClusterHealth(List<Trouble> troubles) {
                 : List.of();
     }
 
-    /** @param lines name their servers themselves */
+    /**
+     * Adds one issue per line.
+     *
+     * @param lines the descriptions, each of which names the affected servers
+     */
     private static void add(List<Trouble> troubles, TroubleKind kind, List<String> lines) {
         lines.forEach(line -> troubles.add(new Trouble(kind, "", line)));
     }
@@ -89,7 +92,7 @@ public record ClusterHealth(List<Trouble> troubles) {
         return new ClusterHealth(all);
     }
 
-    /** Those with which the command ends with 5. */
+    /** Returns the issues that make {@code cluster status} exit with code 5. */
     public List<String> problems() {
         return troubles.stream()
                 .filter(trouble -> trouble.kind().failsStatus())
@@ -97,7 +100,7 @@ public record ClusterHealth(List<Trouble> troubles) {
                 .toList();
     }
 
-    /** The others, or some of them if consumer groups have many. */
+    /** Returns the issues that do not affect the exit code. Long lists of consumer group issues are truncated. */
     public List<String> notes() {
         List<Trouble> shown = Trouble.shown(troubles);
         List<String> notes = shown.stream()
@@ -193,7 +196,7 @@ public record ClusterHealth(List<Trouble> troubles) {
         return notes;
     }
 
-    /** One line for a replica that does not answer its leader or this command, or neither of them. */
+    /** Returns the issue for a replica that does not respond to its leader, to this command, or to both. */
     private static Optional<Trouble> absence(SeenReplica each, List<SeenReplica> seen) {
         String name = "replica " + each.name();
         if (each.problem().startsWith(ServerSecrets.ANOTHER)) {
@@ -288,7 +291,7 @@ public record ClusterHealth(List<Trouble> troubles) {
     }
 
     private static String whyFull(DescribeReplicaResponse own) {
-        if (own.getDiskBytes() == 0) { // Of an older version.
+        if (own.getDiskBytes() == 0) { // Older brokers do not report the disk size.
             return "its log has reached raft.maxBytes, or its disk is full.";
         }
         return own.getLogMaxBytes() > 0 && own.getLogMaxBytes() - own.getLogBytes() < own.getDiskFreeBytes()
@@ -312,12 +315,16 @@ public record ClusterHealth(List<Trouble> troubles) {
                                 + "that of the other replica, so one of the two clocks is wrong. Check the clocks of both machines");
     }
 
-    /** What a replica told the others before it stopped, if it cannot be asked any more. */
+    /** Returns the shutdown reason that an unreachable replica sent to its peers before it stopped. */
     public static Optional<StoppedReplica> lastWords(SeenReplica gone, List<SeenReplica> seen) {
         return lastWords(gone.replica().replicaId(), answers(gone.group(), seen));
     }
 
-    /** @param answers of the other replicas of its group */
+    /**
+     * Returns the shutdown reason that the replica sent to its peers.
+     *
+     * @param answers the statuses of the other replicas in its broker group
+     */
     public static Optional<StoppedReplica> lastWords(int replicaId, List<DescribeReplicaResponse> answers) {
         return answers.stream()
                 .flatMap(own -> own.getStoppedList().stream())
@@ -332,7 +339,7 @@ public record ClusterHealth(List<Trouble> troubles) {
                 .toList();
     }
 
-    /** One line, however many places there are: {@code -o json} lists them. */
+    /** Summarizes a replica's corrupted log ranges in one line. {@code -o json} lists each range. */
     private static String damage(DescribeReplicaResponse own) {
         List<DamageReport> places = own.getDamageList();
         long from = places.stream().mapToLong(DamageReport::getFromIndex).min().orElse(0);
@@ -345,7 +352,10 @@ public record ClusterHealth(List<Trouble> troubles) {
                 : what + ", and there is no other replica to repair them from";
     }
 
-    /** Name servers may not know yet of a leader that is gone: the replicas' own word counts more. */
+    /**
+     * Describes a missing leader. The replicas' own reports take precedence, because name servers learn of a lost
+     * leader late.
+     */
     private static Optional<String> leaderless(Group group, List<SeenReplica> seen) {
         List<DescribeReplicaResponse> answers = answers(group, seen);
         String has = "broker group " + group.name() + " has ";

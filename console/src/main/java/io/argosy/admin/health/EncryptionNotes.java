@@ -9,10 +9,10 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 
-/** What there is to say of how brokers and name servers encrypt their connections. */
+/** Reports servers that accept plaintext connections or whose TLS certificates expire soon. */
 final class EncryptionNotes {
 
-    /** Of servers that do not say when theirs should be replaced. */
+    /** The warning period before a certificate expires, for servers that report no renewal time. */
     private static final long WARN_SECONDS = Duration.ofDays(14).toSeconds();
 
     private final Map<String, EncryptionInfo> servers = new TreeMap<>();

@@ -10,13 +10,13 @@ import java.util.OptionalDouble;
 import java.util.TreeMap;
 
 /**
- * What was measured of a consumer group.
+ * The measurements of a consumer group from which its health is derived.
  *
- * @param seen at the last look
- * @param taking messages a second that it acknowledges; empty until two looks tell it
- * @param arriving messages a second that come in the topics that it reads
- * @param measuredSeconds over how long these two were measured
- * @param left consumers that ended within the last hour, the last one first
+ * @param seen the statistics of the latest sample
+ * @param taking the acknowledged messages per second; empty until there are two samples
+ * @param arriving the messages per second sent to the topics that the group reads
+ * @param measuredSeconds the period over which both rates were measured
+ * @param left the consumers that disconnected within the last hour, most recent first
  * @param described the descriptions of all broker groups, merged; empty if they were not requested
  */
 public record GroupFacts(
@@ -28,13 +28,13 @@ public record GroupFacts(
         List<Left> left,
         Optional<DescribeGroupResponse> described) {
 
-    /** Rates tell nothing of what is further away. */
+    /** The forecast horizon. Current rates cannot predict further ahead. */
     private static final double FORECAST_SECONDS = 24 * 3600;
 
     /**
-     * A consumer that is gone.
+     * A consumer that has disconnected.
      *
-     * @param silent it did not say goodbye
+     * @param silent whether it timed out instead of closing normally
      */
     public record Left(String clientId, Instant at, boolean silent) {}
 
@@ -42,18 +42,18 @@ public record GroupFacts(
         left = List.copyOf(left);
     }
 
-    /** What one look at the list of groups tells. */
+    /** Returns the measurements from a single sample, without rates. */
     public static GroupFacts of(String name, GroupSum seen) {
         return new GroupFacts(
                 name, seen, OptionalDouble.empty(), OptionalDouble.empty(), 0, List.of(), Optional.empty());
     }
 
-    /** The rates of a {@link GroupSum.Counter}. */
+    /** The consumption and arrival rates derived from a {@link GroupSum.Counter}. */
     public record Speed(String topic, OptionalDouble taking, OptionalDouble arriving, double seconds) {}
 
     /**
-     * What two looks tell. A group that was moved back has taken nothing, and a topic that is new to it tells no rates
-     * yet.
+     * Computes the rates between two samples. An offset rewind counts as no consumption, and a newly subscribed topic
+     * has no rates yet.
      */
     public static GroupFacts between(String name, GroupSum before, GroupSum now, double seconds) {
         List<Speed> speeds = new ArrayList<>();
@@ -71,7 +71,7 @@ public record GroupFacts(
         return of(name, now).measured(speeds);
     }
 
-    /** Those of topics that it has left do not count. */
+    /** Returns a copy with the summed rates, excluding topics that the group no longer reads. */
     public GroupFacts measured(List<Speed> speeds) {
         List<Speed> read = speeds.stream()
                 .filter(speed -> !seen.leftTopics().containsKey(speed.topic))
@@ -82,7 +82,11 @@ public record GroupFacts(
                 read.stream().mapToDouble(Speed::seconds).min().orElse(0));
     }
 
-    /** @param seconds between the two looks that tell these rates */
+    /**
+     * Returns a copy with the given rates.
+     *
+     * @param seconds the time between the two samples
+     */
     public GroupFacts measured(OptionalDouble taken, OptionalDouble arrived, double seconds) {
         return new GroupFacts(name, seen, taken, arrived, seconds, left, described);
     }
@@ -108,7 +112,7 @@ public record GroupFacts(
         return seen.unread().lag();
     }
 
-    /** Until it has caught up at this rate; empty if it never does, or has. */
+    /** Returns the time until the group catches up at the current rates, or empty unless its lag is shrinking. */
     public OptionalDouble etaSeconds() {
         return state() == GroupState.SHRINKS
                 ? OptionalDouble.of(seen.wanted().lag() / (taking.orElseThrow() - arriving.orElseThrow()))
@@ -116,8 +120,8 @@ public record GroupFacts(
     }
 
     /**
-     * Until its oldest unread message is as old as the limit, at these rates; 0 if it is. Empty if that is more than a
-     * day away, or not known, and for a group that is paused or waits.
+     * Returns the time until the oldest unread message reaches the age limit at the current rates, or 0 if it has.
+     * Empty if that time is unknown or over a day, or if the group is paused or backing off.
      */
     public OptionalDouble lateInSeconds(double limitSeconds) {
         GroupState state = state();
@@ -129,13 +133,16 @@ public record GroupFacts(
         return seconds <= FORECAST_SECONDS ? OptionalDouble.of(seconds) : OptionalDouble.empty();
     }
 
-    /** By how many seconds a second the oldest unread message gets older; 0 if it does not, or that is not known. */
+    /**
+     * Returns how fast the age of the oldest unread message grows, in seconds per second; 0 if it does not grow or is
+     * unknown.
+     */
     private double ageing(GroupState state) {
         if (taking.isEmpty() || arriving.isEmpty() || state == GroupState.KEEPS) {
             return 0;
         }
         GroupSum.Unread wanted = seen.wanted();
-        // Most of what came since the oldest one is done: it fails, and the others pass it.
+        // Most newer messages are acknowledged, so the oldest message is failing while the others overtake it.
         boolean isPassed = !seen.failing().isEmpty() && wanted.lag() < wanted.seconds() * arriving.getAsDouble() / 2;
         if (isPassed || (wanted.lag() > 0 && taking.getAsDouble() == 0)) {
             return 1;

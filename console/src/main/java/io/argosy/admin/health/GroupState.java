@@ -2,48 +2,54 @@ package io.argosy.admin.health;
 
 import io.argosy.admin.health.GroupSum.Unread;
 
-/** How a consumer group does, in one word, by what was measured. */
+/**
+ * The health of a consumer group, derived from its latest measurements by {@link #of}. It does not depend on the
+ * previous state.
+ */
 public enum GroupState {
-    /** No leader answers, or it runs an older program. */
+    /** No statistics are available, because no leader responds or the leader runs an older version. */
     UNKNOWN,
-    /** It has read all, but for the last seconds and what is being worked on. */
+    /** The group keeps up: only recent and in-flight messages are unacknowledged. */
     KEEPS,
     PAUSED,
-    /** Everything fails that it gets of a topic, and it waits. */
+    /** All deliveries from a topic fail, so the group is backing off. */
     ALL_FAIL,
-    /** No consumer is connected, and messages wait. */
+    /** The group has lag, and no consumer is connected. */
     NO_CONSUMER,
-    /** It is late, and reads faster than messages arrive. */
+    /** The group lags, but consumes faster than messages arrive. */
     SHRINKS,
-    /** It is late, and more messages arrive than it reads. */
+    /** The group lags, and messages arrive faster than it consumes them. */
     GROWS,
-    /** It is late, has consumers, and has taken nothing for a minute. */
+    /** The group lags and has consumers, but has acknowledged nothing for about a minute. */
     STANDS,
-    /** It is late, and stays as late as it is; or how fast it reads is not known yet. */
+    /** The group's lag is steady, or its consumption rate is not known yet. */
     LATE,
-    /** It keeps up, except that a consumer gets nothing of a topic. */
+    /** The group keeps up, but a consumer's filter was rejected, so that consumer receives nothing from a topic. */
     REFUSED_FILTER,
     /** The group keeps up, but its consumers skip or duplicate messages because their settings conflict. */
     CONFLICT,
-    /** It keeps up, except for messages that it fails on. */
+    /** The group keeps up, except for failed messages that are being retried. */
     FAILING,
-    /** It keeps up, except for messages of a filter that no consumer has now. */
+    /** The group keeps up, except for messages that match a filter whose consumers are offline. */
     ABSENT_FILTER,
-    /** It keeps up, except in a topic that its consumers no longer read. */
+    /** The group keeps up, except in a topic to which its consumers no longer subscribe. */
     LEFT_TOPIC;
 
     private static final double LATE_SECONDS = 10;
 
-    /** So long messages that consumers work on are no delay. */
+    /** The age up to which messages that are being processed do not count as lag. */
     private static final double IN_WORK_SECONDS = 300;
 
-    /** Of one consumer, with its threads. Push consumers take hundreds ahead, which only wait there. */
+    /**
+     * The number of messages that one consumer is assumed to process concurrently. Push consumers prefetch hundreds
+     * more, which only wait.
+     */
     static final int IN_WORK_MAX = 32;
 
-    /** So long a consumer may work on one message before its group stands still. */
+    /** The time without an acknowledgement after which the group counts as stalled. */
     private static final double STANDS_SECONDS = 55;
 
-    /** Of what arrives: rates that differ by less are equal. */
+    /** Rates count as equal if they differ by less than this fraction of the arrival rate. */
     private static final double EQUAL_SHARE = 0.02;
 
     private static final double EQUAL_LEAST = 0.1;
@@ -79,7 +85,7 @@ public enum GroupState {
     }
 
     /**
-     * Its consumers can be working on all that is unread, and their pace does not tell that this will take too long.
+     * Returns whether all unacknowledged messages may be in processing, and will finish in time at the current rate.
      */
     private static boolean isAtWork(GroupFacts facts) {
         Unread wanted = facts.seen().wanted();
@@ -107,12 +113,12 @@ public enum GroupState {
         return seen.leftTopics().isEmpty() ? KEEPS : LEFT_TOPIC;
     }
 
-    /** With all its messages, or with some. */
+    /** Returns whether some or all messages are delayed, in a state that is not critical. */
     public boolean isLate() {
         return this == LATE || this == SHRINKS || this == FAILING || this == ABSENT_FILTER || this == LEFT_TOPIC;
     }
 
-    /** Somebody should look. */
+    /** Returns whether the state needs an operator's attention. */
     public boolean isWrong() {
         return this == ALL_FAIL
                 || this == NO_CONSUMER

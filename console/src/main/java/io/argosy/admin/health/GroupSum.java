@@ -19,16 +19,16 @@ import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 
 /**
- * How far a consumer group is in all broker groups together.
+ * The statistics of a consumer group, aggregated over all broker groups.
  *
- * @param known whether all of them tell it
- * @param counters by broker group and topic; none unless it is known
- * @param unread in all its topics
- * @param wanted the same without the topics that it has left
- * @param leftTopics those in which messages wait and that none of its consumers reads, while it has consumers
- * @param allFail topics in which it waits because everything fails, while it has consumers
- * @param failing how many messages are tried again, by topic
- * @param withoutFilter how many messages wait in topics of which a filter has no consumer, while the group has some
+ * @param known whether all broker groups reported statistics
+ * @param counters the cumulative counters by broker group and topic; empty unless {@code known}
+ * @param unread the lag in all topics
+ * @param wanted the lag without {@code leftTopics}
+ * @param leftTopics the topics with lag to which no connected consumer subscribes; empty if there are no consumers
+ * @param allFail the topics in which the group backs off because all deliveries fail; empty if there are no consumers
+ * @param failing the number of messages being retried, by topic
+ * @param withoutFilter the number of waiting messages in each topic that has a filter whose consumers are offline
  * @param conflicts the setup mistakes of its remoting consumers
  */
 public record GroupSum(
@@ -45,15 +45,15 @@ public record GroupSum(
         List<RefusedFilter> refusedFilters,
         List<MemberConflict> conflicts) {
 
-    /** Younger messages are on their way to a consumer. */
+    /** The minimum age at which a message counts as waiting. Younger messages are probably about to be delivered. */
     private static final double WAITING_SECONDS = 2;
 
     /**
-     * Two looks at it tell the rates.
+     * Cumulative message counts. Rates are computed from two samples.
      *
-     * @param topic empty for all topics, which older brokers do not tell apart
-     * @param taken what the group has read itself, ever
-     * @param arrived what came, ever
+     * @param topic the topic, or empty for all topics with older brokers
+     * @param taken the total number of messages that the group has consumed
+     * @param arrived the total number of messages that have arrived
      */
     public record Counter(String topic, long taken, long arrived) {
 
@@ -66,10 +66,14 @@ public record GroupSum(
         }
     }
 
-    /** @param refused the last message was; else it was not acknowledged in time */
+    /**
+     * A period in which all deliveries from a topic fail.
+     *
+     * @param refused true if the last delivery was negatively acknowledged, false if it timed out
+     */
     public record AllFail(Instant since, boolean refused) {
 
-        /** Each broker group judges for itself: the first of them. */
+        /** Returns the earliest failure period. Each broker group detects its own. */
         public static Optional<AllFail> of(List<InTopic> parts) {
             return parts.stream()
                     .flatMap(
@@ -83,10 +87,10 @@ public record GroupSum(
     }
 
     /**
-     * Messages that a group has not acknowledged.
+     * The messages that a consumer group has not acknowledged.
      *
-     * @param seconds age of the oldest of them
-     * @param inFlight those of them that were handed out
+     * @param seconds the age of the oldest such message
+     * @param inFlight how many of them have been delivered
      */
     public record Unread(long lag, double seconds, long inFlight) {
 
@@ -97,7 +101,11 @@ public record GroupSum(
         }
     }
 
-    /** @param rows one for each broker group that has the consumer group */
+    /**
+     * Aggregates the samples of one consumer group.
+     *
+     * @param rows one sample for each broker group that has the consumer group
+     */
     public static GroupSum of(List<GroupRow> rows) {
         return of(rows, true);
     }
@@ -113,9 +121,13 @@ public record GroupSum(
         return of(reading.stream().map(row -> row.narrowedTo(topic)).toList(), separate);
     }
 
-    /** @param exact false if the rows also count messages that should be left out */
+    /**
+     * Aggregates the samples.
+     *
+     * @param exact false if the rows also count messages that should be excluded
+     */
     private static GroupSum of(List<GroupRow> rows, boolean exact) {
-        // One client may read from several broker groups.
+        // Take the maximum, because one client may read from several broker groups.
         int clients =
                 rows.stream().mapToInt(row -> row.figures().getClients()).max().orElse(0);
         Map<String, Unread> left = new LinkedHashMap<>();

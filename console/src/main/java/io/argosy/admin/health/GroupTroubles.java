@@ -28,9 +28,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The troubles of consumer groups and of their dead letters. Each rule speaks of what was measured, and of nothing
- * else: one look tells that a group is late or fails, two looks whether it catches up, and its description which
- * message or filter is the cause.
+ * The rules that detect health issues of consumer groups and their dead-letter queues. Each rule uses only what was
+ * measured: one sample shows lag and failures, two samples show whether the group catches up, and the group's
+ * description identifies the message or filter at fault.
  */
 public final class GroupTroubles {
 
@@ -44,7 +44,7 @@ public final class GroupTroubles {
         this.seen = facts.seen();
     }
 
-    /** Of all these; those with the most messages first. */
+    /** Returns the issues of all given consumer groups and dead-letter queues, largest backlog first. */
     public static List<Trouble> of(List<GroupFacts> groups, List<LetterSum> letters) {
         return Stream.concat(
                         groups.stream()
@@ -60,10 +60,10 @@ public final class GroupTroubles {
     }
 
     /**
-     * What holds up one group, the worst first, then its other troubles; or that it has none.
+     * Returns the issues of one consumer group, most severe first, or a single entry that says that it keeps up.
      *
-     * @param letters also of other groups
-     * @param ofCluster all that replicas tell of; those count whose figure {@code group} names this one
+     * @param letters the dead-letter counts, which may include other consumer groups
+     * @param ofCluster the cluster's issues; only those whose {@code group} field names this consumer group are used
      */
     public static List<Trouble> explain(GroupFacts facts, List<LetterSum> letters, List<Trouble> ofCluster) {
         GroupTroubles rules = new GroupTroubles(facts);
@@ -85,7 +85,7 @@ public final class GroupTroubles {
         List<Trouble> troubles = new ArrayList<>();
         ofState().ifPresent(troubles::add);
         seen.allFail().forEach((topic, waits) -> troubles.add(allFail(topic, waits)));
-        // Older brokers tell these in the description alone.
+        // Older brokers report rejected filters only in the description.
         Stream.concat(seen.refusedFilters().stream(), described(DescribeGroupResponse::getRefusedFiltersList))
                 .map(this::refused)
                 .distinct()
@@ -108,7 +108,7 @@ public final class GroupTroubles {
             seen.withoutFilter().forEach((topic, messages) -> troubles.add(absent(topic, messages)));
         }
         seen.leftTopics().forEach((topic, unread) -> troubles.add(leftTopic(topic, unread)));
-        // A pause explains the rest.
+        // List a pause first, because it explains the other issues.
         troubles.sort(Comparator.comparing((Trouble trouble) -> trouble.kind() != TroubleKind.PAUSED)
                 .thenComparing(Trouble::kind));
         return troubles;
@@ -118,7 +118,7 @@ public final class GroupTroubles {
         return facts.described().map(list).orElse(List.of()).stream();
     }
 
-    /** Where everything fails, single messages are no trouble of their own. */
+    /** Returns the retried messages, except in topics where all deliveries fail, which is reported as one issue. */
     private <T> Stream<T> triedAgain(Function<DescribeGroupResponse, List<T>> list, Function<T, String> topic) {
         return described(list).filter(each -> !seen.allFail().containsKey(topic.apply(each)));
     }
@@ -168,7 +168,7 @@ public final class GroupTroubles {
         return new Trouble(kind, facts.name(), what, next, figures);
     }
 
-    /** Its sentence begins with how late the group is. */
+    /** Builds an issue whose description starts with the group's lag. */
     private Trouble behind(TroubleKind kind, String what, String next, ObjectNode figures) {
         Unread wanted = seen.wanted();
         String text = "The lag is " + count(wanted.lag(), "message") + ", and the oldest is " + span(wanted.seconds())
@@ -218,7 +218,7 @@ public final class GroupTroubles {
     }
 
     private Trouble grows() {
-        // Those that said goodbye were replaced, mostly: by a new version of the application.
+        // Count only consumers that timed out. Those that closed normally were usually replaced in a deployment.
         List<Left> lost = facts.left().stream().filter(Left::silent).toList();
         ObjectNode figures = rates().put("clients", seen.clients()).put("left", lost.size());
         String rates = count(seen.clients(), "consumer") + (seen.clients() == 1 ? " acknowledges " : " acknowledge ")
@@ -330,7 +330,7 @@ public final class GroupTroubles {
                         .put("more", more));
     }
 
-    /** What the list of groups tells of them. */
+    /** Builds the issue for failing messages when only their count is known. */
     private Trouble failing(String topic, long messages) {
         return trouble(
                 TroubleKind.FAILING,
@@ -365,7 +365,7 @@ public final class GroupTroubles {
                         .put("until", until(message)));
     }
 
-    /** What the list of groups tells: which messages a filter wants is known only once they are read. */
+    /** Builds the issue for a filter without consumers when the number of matching messages is not known. */
     private Trouble absent(String topic, long messages) {
         return trouble(
                 TroubleKind.ABSENT_FILTER,

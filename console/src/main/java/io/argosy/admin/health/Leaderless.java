@@ -9,12 +9,15 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/** What a broker group without a leader lacks, in words: judged from what those of its replicas say that answer. */
+/** Explains why a broker group has no leader, based on the statuses of the replicas that respond. */
 public final class Leaderless {
 
     private Leaderless() {}
 
-    /** Its folder was emptied, or it is new: it takes no part, and registers nowhere. */
+    /**
+     * Returns whether the replica is new or has lost its data. Such a replica neither votes nor registers with name
+     * servers.
+     */
     public static boolean isEmpty(DescribeReplicaResponse seen) {
         return seen.getRole().equals("STRANGER") || seen.getRole().equals("UNBORN");
     }
@@ -24,8 +27,8 @@ public final class Leaderless {
     }
 
     /**
-     * The answer of the leader, or else of the replica that knows most. The replica that was asked first may be cut off
-     * from the leader, or be empty and know no members.
+     * Returns the leader's status, or else the status with the highest commit index. An arbitrary replica may be
+     * partitioned, or be empty and know no members.
      */
     public static Optional<DescribeReplicaResponse> knowsMost(List<DescribeReplicaResponse> answers) {
         return answers.stream()
@@ -34,9 +37,9 @@ public final class Leaderless {
     }
 
     /**
-     * How many voters answer, how many it takes, and what to do.
+     * Describes how many voters respond, how many are needed, and how to recover.
      *
-     * @param seen the one that knows most
+     * @param seen the status returned by {@link #knowsMost}
      */
     public static String problem(DescribeReplicaResponse seen, List<DescribeReplicaResponse> answers) {
         if (seen.getMembersCount() == 0) {

@@ -4,12 +4,13 @@ import java.util.List;
 import java.util.OptionalLong;
 
 /**
- * Dead letters of a consumer group in all broker groups together. They outlive their group.
+ * The dead-letter counts of a consumer group, summed over all broker groups. Dead-letter messages remain after their
+ * consumer group is deleted.
  *
- * @param all that are stored, also those that have gone back
- * @param waiting those that have not gone back; empty if that is not known
- * @param failedAgain those of the waiting ones whose message had been sent back before
- * @param moreFailedAgain not all were looked at for that
+ * @param all the number of stored messages, including redriven ones
+ * @param waiting the number of messages not yet redriven; empty if unknown
+ * @param failedAgain how many of the waiting messages had been redriven before
+ * @param moreFailedAgain whether {@code failedAgain} is only a lower bound
  */
 public record LetterSum(
         String group,
@@ -19,7 +20,7 @@ public record LetterSum(
         long failedAgain,
         boolean moreFailedAgain) {
 
-    /** Those that are known to wait. */
+    /** Returns the number of messages not yet redriven, or 0 if it is unknown. */
     public long known() {
         return waiting.orElse(0);
     }

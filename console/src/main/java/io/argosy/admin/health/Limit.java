@@ -3,31 +3,30 @@ package io.argosy.admin.health;
 import java.util.List;
 
 /**
- * Beyond which value something is a trouble, and its alert comes. The rules of troubles read it here, and
- * {@code argosy generate alerts} writes it into the alert: those of one alert in this order. After a change, that
- * command makes {@code monitoring/alerts.yaml} again.
+ * The thresholds shared by the health checks and the Prometheus alerts. {@code argosy generate alerts} writes them into
+ * each alert in declaration order. After a change, regenerate {@code monitoring/alerts.yaml} with that command.
  */
 public enum Limit {
     CONNECTIONS_SHARE(0.9, "ArgosyConnectionsNearlyFull"),
     REQUEST_MEMORY_SHARE(0.9, "ArgosyClientMemoryFull"),
     ANSWER_MEMORY_SHARE(0.9, "ArgosyClientMemoryFull"),
-    /** One use of the working memory gets half of it at most. */
+    /** The threshold for a single use of the working memory, which is capped at half of the total. */
     HELD_MEMORY_USE_SHARE(0.45, "ArgosyHeldMemoryFull"),
     HELD_MEMORY_SHARE(0.9, "ArgosyHeldMemoryFull"),
-    /** The trouble is below it. */
+    /** The minimum fraction of free disk space. */
     DISK_FREE_SHARE(0.15, "ArgosyDiskNearlyFull"),
-    /** In ten minutes. A restart of three replicas, one after the other, is ordinary. */
+    /** The maximum number of leader changes in ten minutes. A rolling restart of three replicas stays within it. */
     LEADER_CHANGES(3, "ArgosyLeaderChangesOften"),
     REPLICA_LAG_SECONDS(10, "ArgosyReplicaLags"),
-    /** From there on replicas do not trust a clock. */
+    /** The clock skew beyond which replicas distrust a clock. */
     CLOCK_SECONDS(5, "ArgosyClockWrong"),
     OVERDUE_SECONDS(60, "ArgosyDelayedMessagesLate"),
-    /** The alert's waiting time: the group is a trouble long before. {@code --late} sets another one. */
+    /** The lag age at which the alert fires; the health checks report lag much earlier. {@code --late} overrides it. */
     GROUP_LAG_SECONDS(900, "ArgosyConsumerGroupLags", "ArgosyConsumerGroupSoonLate");
 
     private final double value;
 
-    @SuppressWarnings("ImmutableEnumChecker") // Made by List.of.
+    @SuppressWarnings("ImmutableEnumChecker") // The list is immutable.
     private final List<String> alerts;
 
     Limit(double value, String... alerts) {

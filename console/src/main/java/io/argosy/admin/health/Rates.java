@@ -8,7 +8,7 @@ import java.util.OptionalDouble;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
-/** How fast two counters rise, over about the last minute. Not thread-safe. */
+/** Computes the rates of two counters over a sliding window of about one minute. Not thread-safe. */
 public final class Rates {
 
     private static final long OVER_MILLIS = TimeUnit.SECONDS.toMillis(60);
@@ -20,10 +20,10 @@ public final class Rates {
     public void add(long nowMillis, long one, long other) {
         Sample last = samples.peekLast();
         if (last != null && (one < last.one || other < last.other || nowMillis <= last.millis)) {
-            samples.clear(); // A group went back, a topic is a new one, or the clock was set: it begins again.
+            samples.clear(); // Restart the window: offsets were rewound, the topic was re-created, or the clock was set back.
         }
         samples.addLast(new Sample(nowMillis, one, other));
-        // The first one goes when the others tell of a whole minute: however long it is between two looks.
+        // Drop the oldest sample only if the others still span the window, whatever the sampling interval.
         while (samples.size() > 2 && nowMillis - second().millis >= OVER_MILLIS) {
             samples.removeFirst();
         }
@@ -35,12 +35,12 @@ public final class Rates {
         return all.next();
     }
 
-    /** What was counted until now tells nothing of what comes. */
+    /** Discards all samples, so that the measurement starts again. */
     public void begin() {
         samples.clear();
     }
 
-    /** A second; empty until two values are known. */
+    /** Returns the first counter's rate per second, or empty until there are two samples. */
     public OptionalDouble one() {
         return rate(samples.isEmpty() ? 0 : samples.getLast().one - samples.getFirst().one);
     }
@@ -49,12 +49,12 @@ public final class Rates {
         return rate(samples.isEmpty() ? 0 : samples.getLast().other - samples.getFirst().other);
     }
 
-    /** Over how long. */
+    /** Returns the time that the samples span. */
     public double seconds() {
         return samples.isEmpty() ? 0 : (samples.getLast().millis - samples.getFirst().millis) / 1e3;
     }
 
-    /** Empty unless there are some, and all are known. */
+    /** Returns the sum of the rates, or empty if the list is empty or any rate is unknown. */
     public static <T> OptionalDouble sum(List<T> all, Function<T, OptionalDouble> rate) {
         return all.isEmpty() || all.stream().anyMatch(each -> rate.apply(each).isEmpty())
                 ? OptionalDouble.empty()

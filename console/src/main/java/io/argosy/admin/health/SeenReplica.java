@@ -9,11 +9,11 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * One replica in the cluster's status.
+ * The observed status of one replica.
  *
- * @param group as the name server or a broker tells it
- * @param own what the replica says of itself, if it could be asked
- * @param problem why it could not be asked; empty if it was
+ * @param group its broker group, as reported by a name server or broker
+ * @param own the replica's own status, if it responded
+ * @param problem why the replica could not be queried; empty if it responded
  */
 public record SeenReplica(Group group, Replica replica, Optional<DescribeReplicaResponse> own, String problem) {
 
@@ -21,7 +21,7 @@ public record SeenReplica(Group group, Replica replica, Optional<DescribeReplica
         return group.name() + "/" + replica.replicaId();
     }
 
-    /** What the group's leader says of its group; empty if there is none that answers. */
+    /** Returns the status reported by the broker group's leader, or empty if no leader responded. */
     static Optional<DescribeReplicaResponse> leaderOf(Group group, List<SeenReplica> all) {
         return all.stream()
                 .filter(each -> each.group.equals(group))
@@ -30,7 +30,10 @@ public record SeenReplica(Group group, Replica replica, Optional<DescribeReplica
                 .findFirst();
     }
 
-    /** Name servers may not know yet of a leader that is gone: the word of replicas that answer counts more. */
+    /**
+     * Returns the leader's ID. The replicas' own reports take precedence, because name servers learn of a lost leader
+     * late.
+     */
     public static Optional<Integer> leaderId(Group group, List<SeenReplica> all) {
         List<DescribeReplicaResponse> answers = all.stream()
                 .filter(each -> each.group.equals(group))
@@ -48,7 +51,7 @@ public record SeenReplica(Group group, Replica replica, Optional<DescribeReplica
                         .findFirst());
     }
 
-    /** As the leader knows it; empty if it is no learner. */
+    /** Returns the replica's replication progress as seen by the leader, or empty if it is not a learner. */
     Optional<PeerProgress> learner(DescribeReplicaResponse leader) {
         boolean learner = member(leader, replica.replicaId())
                 .filter(member -> !member.getVoter())
@@ -56,7 +59,9 @@ public record SeenReplica(Group group, Replica replica, Optional<DescribeReplica
         return progress(leader, replica.replicaId()).filter(peer -> learner);
     }
 
-    /** Since it last answered its leader, in milliseconds, if it counts as gone there. */
+    /**
+     * Returns the milliseconds since the replica last responded to its leader, if the leader considers it unresponsive.
+     */
     public Optional<Long> silence(List<SeenReplica> all) {
         return leaderOf(group, all)
                 .flatMap(leader -> progress(leader, replica.replicaId()))
@@ -65,8 +70,8 @@ public record SeenReplica(Group group, Replica replica, Optional<DescribeReplica
     }
 
     /**
-     * It does not answer, and neither its leader nor, without one, the name server hears it: else the fault may be on
-     * the way from here.
+     * Returns whether the replica is unreachable both from here and from its leader (or, without a leader, the name
+     * server). Otherwise the fault may be in this machine's network.
      */
     boolean isDown(List<SeenReplica> all) {
         return own.isEmpty()
@@ -74,7 +79,11 @@ public record SeenReplica(Group group, Replica replica, Optional<DescribeReplica
                 && (leaderOf(group, all).isPresent() ? silence(all).isPresent() : !replica.connected());
     }
 
-    /** @param rest of the line, after the replica's name */
+    /**
+     * Builds a health issue about this replica.
+     *
+     * @param rest the description that follows the replica's name
+     */
     Trouble trouble(TroubleKind kind, String rest) {
         return new Trouble(kind, name(), "replica " + name() + rest);
     }
@@ -83,7 +92,10 @@ public record SeenReplica(Group group, Replica replica, Optional<DescribeReplica
         return own.filter(o -> o.getDamageCount() > 0).isPresent();
     }
 
-    /** Its id belongs to a store that is no more: the folder was emptied, or the disk is another one. */
+    /**
+     * Returns whether the replica's store differs from the one registered for its ID, because its directory was emptied
+     * or its disk replaced.
+     */
     boolean lostItsStore(List<SeenReplica> all) {
         Optional<MemberInfo> member = leaderOf(group, all).flatMap(leader -> member(leader, replica.replicaId()));
         return own.isPresent()
@@ -93,7 +105,7 @@ public record SeenReplica(Group group, Replica replica, Optional<DescribeReplica
 
     public String role(List<SeenReplica> all) {
         if (own.isPresent()) {
-            // One that reads the log from its beginning does not know yet that it was added.
+            // A new replica that is still replaying the log does not know yet that it is a learner.
             return leaderOf(group, all).flatMap(this::learner).isPresent()
                     ? "LEARNER"
                     : own.get().getRole();
@@ -101,14 +113,14 @@ public record SeenReplica(Group group, Replica replica, Optional<DescribeReplica
         return leaderId(group, all).filter(id -> id == replica.replicaId()).isPresent() ? "LEADER" : "?";
     }
 
-    /** As the replica that was asked knows the members. */
+    /** Returns a member as listed in a replica's status. */
     public static Optional<MemberInfo> member(DescribeReplicaResponse seen, int id) {
         return seen.getMembersList().stream()
                 .filter(member -> member.getReplicaId() == id)
                 .findFirst();
     }
 
-    /** What the replica that was asked knows of another one: of use if it leads. */
+    /** Returns a peer's replication progress from a replica's status. Meaningful only if that replica is the leader. */
     public static Optional<PeerProgress> progress(DescribeReplicaResponse seen, int id) {
         return seen.getPeersList().stream()
                 .filter(peer -> peer.getReplicaId() == id)

@@ -13,17 +13,17 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 
-/** Which cluster secrets the servers take: all of them one, and all of them the same two while it is being changed. */
+/** Checks that all servers accept the same cluster secret, or the same two secrets during a rotation. */
 public final class ServerSecrets {
 
     public static final String ANOTHER = "its cluster secret differs from that of the other servers";
     public static final String CORRECT =
             ": correct the file named by its 'secretFile' setting. The server reloads the file within" + " seconds";
 
-    /** Names of the secrets of each server that tells them, the newest last. */
+    /** The identifiers of the secrets that each server reports, newest last. */
     private final Map<String, List<ByteString>> servers = new TreeMap<>();
 
-    /** Name servers that refuse the secret of a replica. */
+    /** The name servers that reject a replica's secret. */
     private final Set<String> refusing = new TreeSet<>();
 
     ServerSecrets(List<SeenReplica> seen) {

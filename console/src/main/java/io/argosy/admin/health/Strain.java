@@ -7,7 +7,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.DoubleStream;
 
-/** A replica that works, and is near a limit or slow. The metrics are those of the alerts. */
+/**
+ * Detects that a running replica is slow or close to a resource limit, using the same metrics as the Prometheus alerts.
+ */
 record Strain(SeenReplica each, DescribeReplicaResponse own) {
 
     private static final String HELD = "argosy_working_memory_bytes";
@@ -67,7 +69,7 @@ record Strain(SeenReplica each, DescribeReplicaResponse own) {
         return troubles;
     }
 
-    /** As its leader measures it. */
+    /** Returns the replica's replication lag, as measured by its leader. */
     private double lagSeconds(List<SeenReplica> seen) {
         String id = Integer.toString(each.replica().replicaId());
         return SeenReplica.leaderOf(each.group(), seen).stream()

@@ -10,33 +10,33 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * One thing that is not well, and what to do about it.
+ * A health issue and its suggested fix.
  *
- * @param thing the consumer group, replica, broker group or topic that has it; empty if it is of no single one
- * @param what in a sentence; that of a consumer group does not name the group
- * @param next what to do; empty if {@code what} says it
- * @param figures what the sentences say, by name: for programs, and for pages in other languages
+ * @param thing the affected consumer group, replica, broker group or topic; empty if there is no single one
+ * @param what the description; for a consumer group, it omits the group's name
+ * @param next the suggested fix; empty if {@code what} contains it
+ * @param figures the values in the description by name, for scripts and for translated console pages
  */
 public record Trouble(TroubleKind kind, String thing, String what, String next, ObjectNode figures) {
 
-    /** Of each kind, so that thousands of one hide no other. */
+    /** The maximum number of consumer group issues shown per kind, so that one kind cannot hide the others. */
     private static final int SHOWN_MAX = 5;
 
     public Trouble(TroubleKind kind, String thing, String what) {
         this(kind, thing, what, "", Json.object());
     }
 
-    /** The same, with one more figure. */
+    /** Returns a copy with an additional named value. */
     public Trouble with(String figure, double value) {
         return new Trouble(kind, thing, what, next, figures.deepCopy().put(figure, value));
     }
 
-    /** Those of one kind keep their order. */
+    /** Sorts issues by severity. Issues of the same kind keep their order. */
     public static List<Trouble> worstFirst(Collection<Trouble> troubles) {
         return troubles.stream().sorted(Comparator.comparing(Trouble::kind)).toList();
     }
 
-    /** Without those of consumer groups beyond the first few of each kind. */
+    /** Returns the issues with only the first few consumer group issues of each kind. */
     public static List<Trouble> shown(List<Trouble> troubles) {
         Map<TroubleKind, Integer> counts = new EnumMap<>(TroubleKind.class);
         List<Trouble> shown = new ArrayList<>();
@@ -48,7 +48,7 @@ public record Trouble(TroubleKind kind, String thing, String what, String next, 
         return shown;
     }
 
-    /** All of it, for a list in which other things have lines as well. */
+    /** Formats the issue as one line, including the consumer group's name and the fix. */
     public String line() {
         return (kind.page().isOfGroups() ? "consumer group " + thing + ": " : "")
                 + what

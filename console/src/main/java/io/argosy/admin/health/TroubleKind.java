@@ -4,12 +4,12 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * All that can be wrong, a row for each, the worst first. The overview, the menu, {@code argosy cluster status} and
- * {@code argosy group explain} show {@link Trouble}s and have no rules of their own.
+ * The kinds of health issue, most severe first. The console's overview and menu, {@code argosy cluster status} and
+ * {@code argosy group explain} display {@link Trouble}s and have no rules of their own.
  *
- * <p>A new kind needs its rule, its words in {@code web/troubles.js}, an alert, and a scene in
- * {@code EveryTroubleTest}, which fails without one of them. A number that rule and alert compare with is a
- * {@link Limit}. Programs know the names: none may change.
+ * <p>A new kind needs a detection rule, texts in {@code web/troubles.js}, an alert, and a scenario in
+ * {@code EveryTroubleTest}, which fails if one is missing. A threshold shared by a rule and its alert is a
+ * {@link Limit}. The constant names appear in JSON and must not change.
  */
 public enum TroubleKind {
     NO_BROKER(Level.WRONG, Page.CLUSTER, Status.FAILS, "ArgosyNothingScraped", "ArgosyProcessDown"),
@@ -63,28 +63,28 @@ public enum TroubleKind {
     LOST_UNREAD(Level.NOTE, Page.GROUPS, Status.NOTES, "ArgosyMessagesLostUnread"),
     UNPROTECTED(Level.NOTE, Page.CLUSTER, Status.NOTES),
 
-    /** No trouble: what {@code argosy group explain} says if nothing holds a group up. */
+    /** Not an issue: the result of {@code argosy group explain} for a consumer group that keeps up. */
     KEEPS(Level.WELL, Page.GROUPS, Status.NOTES);
 
-    /** How bad it is. */
+    /** The severity of a health issue. */
     public enum Level {
-        /** Red: something is stopped or lost. */
+        /** Critical (red): something has stopped or is lost. */
         WRONG,
-        /** Amber: it will come to that, or something waits for a person. */
+        /** Warning (amber): the issue may become critical, or needs an operator's decision. */
         LATE,
-        /** Somebody wants it so. */
+        /** Intentional, such as a paused consumer group. */
         REST,
-        /** To know: it is over, or it is a choice. */
+        /** Informational: a past event or a configuration choice. */
         NOTE,
         WELL;
 
-        /** It counts in the overview's sentence, and marks the menu. */
+        /** Returns whether the issue is counted in the console's overview and flagged in its menu. */
         public boolean needsSomebody() {
             return this == WRONG || this == LATE;
         }
     }
 
-    /** Where the console shows more of it. */
+    /** The console page that shows the details of an issue. */
     public enum Page {
         CLUSTER,
         GROUPS,
@@ -92,13 +92,16 @@ public enum TroubleKind {
         TIMERS,
         TRANSACTIONS;
 
-        /** Its troubles have the name of a consumer group as their thing. */
+        /** Returns whether this page's issues are about a consumer group. */
         boolean isOfGroups() {
             return this == GROUPS || this == DEAD;
         }
     }
 
-    /** What it does to {@code argosy cluster status}. Scripts wait for 0: new kinds are notes. */
+    /**
+     * Whether an issue makes {@code argosy cluster status} fail. New kinds must be notes, because scripts wait for exit
+     * code 0.
+     */
     private enum Status {
         FAILS,
         NOTES
@@ -108,7 +111,7 @@ public enum TroubleKind {
     private final Page page;
     private final Status status;
 
-    @SuppressWarnings("ImmutableEnumChecker") // Made by List.of.
+    @SuppressWarnings("ImmutableEnumChecker") // The list is immutable.
     private final List<String> alerts;
 
     TroubleKind(Level level, Page page, Status status, String... alerts) {
@@ -126,17 +129,17 @@ public enum TroubleKind {
         return page;
     }
 
-    /** Whether {@code argosy cluster status} ends with 5. */
+    /** Returns whether the issue makes {@code argosy cluster status} exit with code 5. */
     public boolean failsStatus() {
         return status == Status.FAILS;
     }
 
-    /** Those of {@code monitoring/alerts.yaml} that come if it lasts. */
+    /** Returns the alerts in {@code monitoring/alerts.yaml} that fire if the issue persists. */
     public List<String> alerts() {
         return alerts;
     }
 
-    /** A level or a page, as JSON and addresses have it. */
+    /** Returns the lower-case name of a level or page, as used in JSON and URLs. */
     public static String word(Enum<?> value) {
         return value.name().toLowerCase(Locale.ROOT);
     }

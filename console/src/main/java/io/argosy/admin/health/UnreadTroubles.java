@@ -11,20 +11,24 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What replicas tell of messages that consumer groups have not read: they were deleted, or are in the way of new ones.
+ * Detects health issues about unread messages: retention has deleted them, or they fill the log and block new messages.
  */
 public final class UnreadTroubles {
 
     private UnreadTroubles() {}
 
-    /** @param answers of the replicas of one broker group */
+    /**
+     * Returns the issues that the replicas report.
+     *
+     * @param answers the statuses of the replicas of one broker group
+     */
     public static List<Trouble> of(List<DescribeReplicaResponse> answers) {
         List<Trouble> troubles = new ArrayList<>();
         Map<String, DeletedUnread> most = new TreeMap<>();
         for (DescribeReplicaResponse own : answers) {
             own.getFullTopicsList()
                     .forEach(full -> troubles.add(full(full, own.getDiskState().equals("FULL"))));
-            // Each replica counts since it started: the largest number is the best one.
+            // Each replica counts since its own start, so the largest count is the most complete.
             own.getDeletedUnreadList()
                     .forEach(each -> most.merge(
                             each.getGroup() + "/" + each.getTopic(),

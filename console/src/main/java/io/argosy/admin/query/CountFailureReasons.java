@@ -26,7 +26,11 @@ public record CountFailureReasons(String group, long count) implements Query<Cou
 
     public static final long COUNT_DEFAULT = 10_000;
 
-    /** @param causes the most frequent cause first */
+    /**
+     * The dead-letter counts by cause.
+     *
+     * @param causes the counts, most frequent cause first
+     */
     public record Result(String group, long stored, long read, List<Letters> causes) implements Report {
         @Override
         public String kind() {
@@ -42,9 +46,9 @@ public record CountFailureReasons(String group, long count) implements Query<Cou
     }
 
     /**
-     * Where letters came from and why.
+     * The original topic and failure reason of a dead-letter message.
      *
-     * @param failureKind empty if their consumer said nothing
+     * @param failureKind the normalized failure text; empty if the consumer reported none
      */
     public record Cause(String topic, String reason, String failureKind) {
         public static Cause of(Map<String, String> properties) {
@@ -56,9 +60,9 @@ public record CountFailureReasons(String group, long count) implements Query<Cou
     }
 
     /**
-     * Letters with one cause.
+     * The count and time range of the dead-letter messages with one cause.
      *
-     * @param failure the whole text if all have the same, else its kind
+     * @param failure the full failure text if all messages share it, and otherwise the normalized text
      */
     public record Letters(Cause cause, String failure, long count, Instant first, Instant last) {
         Letters and(Letters others) {
@@ -71,7 +75,7 @@ public record CountFailureReasons(String group, long count) implements Query<Cou
         }
     }
 
-    /** The same for all letters of a message. */
+    /** Identifies the original message, which all its dead-letter copies share. */
     private record Origin(String topic, String messageId) {}
 
     public static final Fields<Letters> FIELDS = new Fields<Letters>()
@@ -84,7 +88,7 @@ public record CountFailureReasons(String group, long count) implements Query<Cou
             .said("failure", Letters::failure)
             .said("failureKind", letters -> letters.cause.failureKind);
 
-    /** The newest ones of each queue; counts all that there are. */
+    /** Starts reading at the newest messages of each queue, and counts all stored messages. */
     private static final class Newest implements QueueReading.Start {
         private final long countMax;
         private long all;
@@ -117,7 +121,7 @@ public record CountFailureReasons(String group, long count) implements Query<Cou
                     new Origin(cause.topic, letter.messageId()),
                     new Letters(cause, failure, 1, letter.storedAt(), letter.storedAt()));
             if (before != null && !letter.properties().containsKey(LetterProperties.RETURNS)) {
-                counted.accept(before); // It was sent twice, or read twice: both letters wait.
+                counted.accept(before); // Not a redrive: the message was sent or consumed twice, so both copies count.
             }
             return true;
         });

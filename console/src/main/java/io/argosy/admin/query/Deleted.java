@@ -13,10 +13,10 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
-/** A deleted topic or consumer group that can come back, in one broker group. */
+/** A deleted topic or consumer group that can still be restored, in one broker group. */
 public record Deleted(DeletedInfo info, Group where) {
 
-    /** One command reaches all broker groups within that time. */
+    /** Deletions in different broker groups within this time are assumed to come from one command. */
     private static final long ONE_DELETION_MILLIS = Duration.ofMinutes(1).toMillis();
 
     private static final long RESTORABLE_MILLIS = Duration.ofDays(1).toMillis();
@@ -25,7 +25,7 @@ public record Deleted(DeletedInfo info, Group where) {
             .thenComparingInt(deleted -> deleted.info.getId())
             .reversed();
 
-    /** What was deleted. */
+    /** The type of a deleted resource. */
     public enum Kind {
         TOPIC("topic", "topic", "Topic"),
         GROUP("group", "consumer group", "ConsumerGroup");
@@ -40,19 +40,26 @@ public record Deleted(DeletedInfo info, Group where) {
             this.json = json;
         }
 
-        /** The command that brings it back. */
+        /** Returns the CLI command that restores the resource. */
         public String undelete(String options, String name) {
             return "argosy " + command + " undelete " + (options.isEmpty() ? "" : options + " ") + ShownName.last(name);
         }
 
-        /** How the answer to a deletion ends; untilMillis is 0 for one that is for good. */
+        /**
+         * Returns the end of a deletion message, which says how to restore the resource. {@code untilMillis} is 0 for a
+         * permanent deletion.
+         */
         public String wayBack(String name, long untilMillis) {
             return untilMillis == 0
                     ? ", permanently"
                     : "; '" + undelete("", name) + "' restores it until " + time(untilMillis);
         }
 
-        /** @param name empty for all; the newest deletion comes first */
+        /**
+         * Returns the restorable deletions, newest first.
+         *
+         * @param name the resource's name, or empty for all
+         */
         public List<Deleted> find(AdminClient admin, EachBrokerGroup each, String name) {
 
             return each.look(admin, each.groups(admin), where -> admin.at(where).deleted(this == GROUP, name)).stream()
@@ -62,7 +69,7 @@ public record Deleted(DeletedInfo info, Group where) {
         }
     }
 
-    /** As commands show the end of a time in which something can be taken back. */
+    /** Converts the deadline of an undo period to an instant, truncated to seconds for display. */
     public static Instant time(long millis) {
         return Instant.ofEpochMilli(millis).truncatedTo(ChronoUnit.SECONDS);
     }
@@ -76,10 +83,10 @@ public record Deleted(DeletedInfo info, Group where) {
     }
 
     /**
-     * This one, and what the same command deleted in other broker groups. Each of those has ids of its own, so only the
-     * time tells: two belong together if each is the nearest of its broker group to the other.
+     * Returns this deletion and the matching deletions in other broker groups. IDs differ between broker groups, so two
+     * deletions match if each is the closest in time to the other.
      *
-     * @param all of its name
+     * @param all all deletions with this name
      */
     public List<Deleted> withItsOtherParts(List<Deleted> all) {
         List<Deleted> parts = new ArrayList<>(List.of(this));

@@ -18,7 +18,7 @@ import java.util.function.Supplier;
  */
 public record DescribeCaller() implements Query.Admin<DescribeCaller.Result> {
 
-    /** Of brokers that are older than access control, which take the cluster secret alone. */
+    /** The response assumed for brokers that predate access control and accept only the cluster secret. */
     private static final DescribeCallerResponse UNGUARDED =
             DescribeCallerResponse.newBuilder().setSuperuser(true).build();
 
@@ -52,7 +52,7 @@ public record DescribeCaller() implements Query.Admin<DescribeCaller.Result> {
                 if (e.isOfOlderBroker()) {
                     answers.add(UNGUARDED);
                 }
-                failure = e; // Told if no other group answers.
+                failure = e; // Thrown if no broker group responds.
             }
         }
         CommandFailure last = failure;

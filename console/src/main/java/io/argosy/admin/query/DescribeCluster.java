@@ -33,7 +33,11 @@ import java.util.function.Function;
  */
 public record DescribeCluster(boolean withGroups) implements Query<DescribeCluster.Result> {
 
-    /** @param lacks why the user sees only replica names and leaders; empty if the user sees everything */
+    /**
+     * The status of all replicas, and the cluster's health issues.
+     *
+     * @param lacks why the user sees only replica names and leaders; empty if the user sees everything
+     */
     public record Result(ClusterDescription cluster, List<SeenReplica> seen, ClusterHealth health, String lacks)
             implements Report {
         public List<Row> rows() {
@@ -113,7 +117,7 @@ public record DescribeCluster(boolean withGroups) implements Query<DescribeClust
                 .toList();
     }
 
-    /** Fails if the secret is wrong, which means that every replica that answers refuses it. */
+    /** Queries all replicas. Fails if none returns a status and at least one rejects the credentials. */
     private static List<SeenReplica> ask(AdminClient admin, List<Group> groups) {
         List<SeenReplica> seen = new ArrayList<>();
         List<CommandFailure> refusals = new ArrayList<>();
@@ -136,14 +140,20 @@ public record DescribeCluster(boolean withGroups) implements Query<DescribeClust
         return seen;
     }
 
-    /** @param all of the cluster, itself too */
+    /**
+     * The table row of one replica.
+     *
+     * @param all all replicas of the cluster, including this one
+     */
     public record Row(SeenReplica each, List<SeenReplica> all) {
 
         <V> Optional<V> own(Function<DescribeReplicaResponse, V> value) {
             return each.own().map(value);
         }
 
-        /** Behind the best of its group. */
+        /**
+         * Returns how many entries the replica's applied index is behind the highest commit index in its broker group.
+         */
         public long lag(DescribeReplicaResponse own) {
             long commit = all.stream()
                     .filter(other -> other.group().equals(each.group()))
@@ -177,7 +187,7 @@ public record DescribeCluster(boolean withGroups) implements Query<DescribeClust
             .json("toIndex", DamageReport::getToIndex)
             .json("detail", DamageReport::getDetail);
 
-    /** Of a replica that does not tell it. */
+    /** The layout of columns that show "-" for a replica that did not respond. */
     private static final Look OWN = Look.PLAIN.orElse("-");
 
     public static final Fields<Row> REPLICAS = new Fields<Row>()

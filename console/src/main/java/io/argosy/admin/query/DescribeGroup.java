@@ -29,7 +29,11 @@ import java.util.function.Function;
 /** Describes the offsets, failures, filters and settings of a consumer group in all broker groups. */
 public record DescribeGroup(String name) implements Query.Admin<DescribeGroup.Result> {
 
-    /** @param oneOfMany whether several broker groups have the consumer group */
+    /**
+     * The consumer group's offsets in one queue.
+     *
+     * @param oneOfMany whether several broker groups have the consumer group
+     */
     public record Progress(GroupQueueInfo queue, String brokerGroup, boolean oneOfMany) {}
 
     public static final Fields<Progress> PROGRESS = new Fields<Progress>()
@@ -117,7 +121,11 @@ public record DescribeGroup(String name) implements Query.Admin<DescribeGroup.Re
                 each.ask(admin, each.groups(admin), where -> admin.at(where).describeGroup(name)));
     }
 
-    /** @param parts the response of each broker group that has the consumer group */
+    /**
+     * The description of a consumer group.
+     *
+     * @param parts the response of each broker group that has the consumer group
+     */
     public record Result(String name, List<Part<DescribeGroupResponse>> parts) implements Report {
 
         public List<Progress> queues() {
@@ -135,7 +143,7 @@ public record DescribeGroup(String name) implements Query.Admin<DescribeGroup.Re
             return EachBrokerGroup.rows(parts, DescribeGroupResponse::getFailingList, Failing::new);
         }
 
-        /** The most frequent failure comes first. */
+        /** Returns the failure counts, most frequent first. */
         public List<Failure> failures() {
             List<Failure> failures = EachBrokerGroup.rows(parts, DescribeGroupResponse::getFailuresList, Failure::new);
             failures.sort(Comparator.comparingLong(row -> -row.counted.getMessages()));

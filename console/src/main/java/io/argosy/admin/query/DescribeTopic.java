@@ -12,7 +12,11 @@ import java.util.List;
 /** Describes the settings and queues of a topic in all broker groups that host it. */
 public record DescribeTopic(String name) implements Query.Admin<DescribeTopic.Result> {
 
-    /** @param oneOfMany whether the topic is in several broker groups */
+    /**
+     * The offset range of one queue.
+     *
+     * @param oneOfMany whether the topic spans several broker groups
+     */
     public record Queue(QueueInfo info, String brokerGroup, boolean oneOfMany) {}
 
     public static final Fields<Queue> QUEUES = new Fields<Queue>()

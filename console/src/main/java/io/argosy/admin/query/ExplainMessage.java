@@ -24,7 +24,10 @@ public record ExplainMessage(String id, String group) implements Query.Admin<Exp
 
     /** The history of the message, from the broker group that stores it. */
     public record Result(String brokerGroup, ExplainMessageResponse life) implements Report {
-        /** Where steps may be missing, the end of the transaction may be among them. */
+        /**
+         * Returns whether the message belongs to a parked (long-open) transaction. False for a partial history, which
+         * may lack the commit.
+         */
         public boolean isParked() {
             return !life.getPartial()
                     && life.getEventsList().stream()
@@ -84,14 +87,16 @@ public record ExplainMessage(String id, String group) implements Query.Admin<Exp
         return each.ask(admin, stub -> stub.explainMessage(request));
     }
 
-    /** The group may be deleted, and still be in the log. */
+    /**
+     * Returns whether the history does not mention the consumer group. A deleted group may still appear in the events.
+     */
     private boolean isSilent(ExplainMessageResponse answer) {
         return answer.getFatesCount() == 0
                 && answer.getEventsList().stream()
                         .noneMatch(event -> event.getGroup().equals(group));
     }
 
-    /** A group that has nothing to do with the message may be mistyped. */
+    /** Fails if the consumer group does not exist, so that a mistyped name is reported. */
     private void requireGroup(AdminClient admin) {
         DescribeGroupRequest request =
                 DescribeGroupRequest.newBuilder().setName(group).build();

@@ -21,7 +21,11 @@ import java.util.Optional;
 public record FindMessages(FindMessagesRequest filter, String from, String to, int limit)
         implements Query.Admin<FindMessages.Result> {
 
-    /** @param states the state of each message in its consumer groups; present only for a search of all topics */
+    /**
+     * The messages that the search found.
+     *
+     * @param states the state of each message in its consumer groups; present only for a search of all topics
+     */
     public record Result(MessageFinder.Result found, Optional<List<Whereabouts>> states) implements Report {
         public Listing<?> listing() {
             return states.isPresent()
@@ -79,7 +83,7 @@ public record FindMessages(FindMessagesRequest filter, String from, String to, i
         return result;
     }
 
-    /** Since 1970; 0 if nothing is given. */
+    /** Parses a time option into epoch milliseconds, or returns 0 if it is empty. */
     private static long millis(String option, String text) {
         if (text.isEmpty()) {
             return 0;

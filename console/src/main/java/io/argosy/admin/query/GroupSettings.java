@@ -31,7 +31,7 @@ public final class GroupSettings {
         return Instant.ofEpochMilli(settings.getPausedUntilMillis());
     }
 
-    /** Earlier brokers report no acknowledgement timeout. */
+    /** Returns the acknowledgement timeout, or empty for older brokers, which report 0. */
     private static Optional<Long> reported(long ackTimeoutMillis) {
         return ackTimeoutMillis == 0 ? Optional.empty() : Optional.of(ackTimeoutMillis);
     }

@@ -14,12 +14,16 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 
-/** Reads the dead letters that a consumer group has now. */
+/** Reads the messages that are currently in a consumer group's dead-letter queue. */
 public final class LetterReading {
 
     private LetterReading() {}
 
-    /** @param wantsMore gets a letter, and says whether to go on */
+    /**
+     * Reads the dead-letter queue from the given start position.
+     *
+     * @param wantsMore receives each message, and returns whether to continue
+     */
     public static void read(
             ClusterAccess access, String group, QueueReading.Start start, Predicate<ReceivedMessage> wantsMore) {
         try (ClusterClient client = access.client();

@@ -8,7 +8,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 
-/** The steps of a message's life, and how consumer groups stand to it, in words and in JSON. */
+/** Formats the events in a message's history, and its state in each consumer group, as text and JSON. */
 public final class LifeWords {
 
     private static final Fields<MessagePlace> PLACE = new Fields<MessagePlace>()
@@ -50,7 +50,7 @@ public final class LifeWords {
 
     public static final String PARKED = "its transaction is parked";
 
-    /** What to do about that. */
+    /** The advice for resolving a parked transaction. */
     public static final String DECIDE = "commit it or roll it back; 'argosy txn list --parked' lists the transaction";
 
     /** The age at which brokers report an open transaction as parked. */
@@ -66,7 +66,7 @@ public final class LifeWords {
         return millis == 0 ? "" : time(millis);
     }
 
-    /** Whether an open transaction that was stored then waits for an operator, by the clock of this machine. */
+    /** Returns whether a transaction opened at the given time counts as parked, according to this machine's clock. */
     public static boolean isParked(Instant stored) {
         return Duration.between(stored, Instant.now()).toMillis() > PARKED_AFTER.toMillis();
     }
@@ -75,7 +75,7 @@ public final class LifeWords {
         return count + (count == 1 ? " time" : " times");
     }
 
-    /** What a consumer said, after a sentence. */
+    /** Formats a consumer's failure text as a parenthesized suffix. */
     static String because(String failure) {
         return failure.isEmpty() ? "" : " (" + failure + ")";
     }
@@ -88,7 +88,7 @@ public final class LifeWords {
     public static String sentence(LifeEvent event) {
         String group = event.getGroup();
         String until = until(event.getUntilMillis());
-        // The log has only what a majority has, also where the time of that is not known.
+        // Every event comes from the committed log, so it is replicated even if the commit time is unknown.
         String safe = "; replicated to a majority"
                 + (event.hasCommittedMillis() ? " by " + time(event.getCommittedMillis()) : "");
         return switch (event.getWhat()) {

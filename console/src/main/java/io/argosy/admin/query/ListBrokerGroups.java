@@ -12,7 +12,11 @@ import java.util.Optional;
 /** Lists the broker groups, and the data that remains in each broker group that is being drained. */
 public record ListBrokerGroups() implements Query.Admin<Listing<ListBrokerGroups.Row>> {
 
-    /** @param left empty if it stays, or cannot be asked */
+    /**
+     * The table row of one broker group.
+     *
+     * @param left the remaining data; empty if the group is not being drained or could not be queried
+     */
     public record Row(Group group, Optional<WhatIsLeft> left) {}
 
     private static final Fields<Row> FIELDS = new Fields<Row>()

@@ -27,7 +27,11 @@ import java.util.function.Function;
  */
 public record ListClients(String group) implements Query.Admin<Listing<ListClients.Row>> {
 
-    /** @param now when the cluster told of it */
+    /**
+     * One client in one broker group.
+     *
+     * @param now when the response was received
+     */
     public record Row(ClientInfo client, String brokerGroup, Instant now) {
         public boolean isHere() {
             return client.getEnd() == ClientEnd.CLIENT_END_NONE;
@@ -37,7 +41,7 @@ public record ListClients(String group) implements Query.Admin<Listing<ListClien
             return now.minusMillis(millisAgo).truncatedTo(ChronoUnit.SECONDS);
         }
 
-        /** Only of one that left. */
+        /** Returns the value only if the client has disconnected. */
         public <V> Optional<V> left(Function<ClientInfo, V> value) {
             return isHere() ? Optional.empty() : Optional.of(value.apply(client));
         }
@@ -89,7 +93,7 @@ public record ListClients(String group) implements Query.Admin<Listing<ListClien
                     Look.PLAIN.leftOut(2))
             .column("ADDRESS", row -> row.client.getAddress(), Look.PLAIN.leftOut(1));
 
-    /** Those that are there; then those that left, the last one first. */
+    /** Orders connected clients first, then disconnected clients, most recent first. */
     private static final Comparator<Row> ORDER = Comparator.<Row>comparingLong(
                     row -> row.isHere() ? -1 : row.client.getLeftMillis())
             .thenComparing(row -> row.client.getClientId());
@@ -106,12 +110,15 @@ public record ListClients(String group) implements Query.Admin<Listing<ListClien
         return isProducer(client) ? ("produces " + topics).strip() : "";
     }
 
-    /** Others asked for addresses and no more, as commands like this one do. */
+    /** Returns whether the client is a producer or consumer. Other clients, such as the CLI, only queried routes. */
     private static boolean isNamed(ClientInfo client) {
         return client.getClientType() != 0 || !client.getGroup().isEmpty();
     }
 
-    /** Our push consumers name another one, by which brokers know how they work through an answer. */
+    /**
+     * Returns the client's language. Argosy push consumers report ARGOSY, which tells brokers how they process a
+     * response; it is shown as JAVA.
+     */
     private static String language(ClientInfo client) {
         return client.getLanguage().equals("ARGOSY") ? "JAVA" : client.getLanguage();
     }
@@ -120,7 +127,7 @@ public record ListClients(String group) implements Query.Admin<Listing<ListClien
         return client.getClientType() == ClientType.PRODUCER_VALUE;
     }
 
-    /** Such as push-consumer. */
+    /** Returns the client type, such as {@code push-consumer}. */
     private static String type(ClientInfo client) {
         ClientType type = ClientType.forNumber(client.getClientType());
         return type == null || type == ClientType.CLIENT_TYPE_UNSPECIFIED

@@ -112,7 +112,7 @@ public record ListGroups() implements Query.Admin<Listing<GroupRow>> {
         return row.group().figures().map(figure);
     }
 
-    /** Older brokers do not report this figure for each topic. */
+    /** Returns a per-topic value, or empty for older brokers, which do not report it. */
     private static Optional<Long> newer(InTopic topic, long figure) {
         return topic.figures().hasDone() ? Optional.of(figure) : Optional.empty();
     }

@@ -41,7 +41,7 @@ public record ListTimers(String topic, String key, int count) implements Query.A
                 .build();
         List<Row> rows = EachBrokerGroup.rows(
                 each.ask(admin, stub -> stub.listTimers(request)), ListTimersResponse::getTimersList, Row::new);
-        // A broker of an earlier release does not look at keys.
+        // Older brokers ignore the key filter.
         rows.removeIf(row -> !key.isEmpty() && !row.timer.getKeysList().contains(key));
         return new Listing<>("Timer", rows, FIELDS);
     }

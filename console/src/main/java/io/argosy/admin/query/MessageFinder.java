@@ -17,15 +17,16 @@ import java.util.Map;
 import java.util.function.BinaryOperator;
 import java.util.regex.Pattern;
 
-/** Asks all broker groups for messages, page by page, until there are enough, nothing is left, or time is up. */
+/**
+ * Searches all broker groups for messages, page by page, until the limit, the end of the log or the timeout is reached.
+ */
 public final class MessageFinder {
 
     /**
-     * What was found.
+     * The result of a search.
      *
-     * @param whole whether all of the log was looked at that had to be
-     * @param readBytes of log
-     *
+     * @param whole whether the search finished before the timeout
+     * @param readBytes the number of log bytes scanned
      */
     public record Result(List<ShownMessage> messages, boolean whole, long readBytes) {
 
@@ -34,11 +35,12 @@ public final class MessageFinder {
         }
     }
 
-    /** As all clients make them; that for Rust writes a part of its digits in lower case. */
+    /** The format of message IDs. The Rust client writes some of the digits in lower case. */
     private static final Pattern ID = Pattern.compile("01[0-9A-Fa-f]{32}");
 
     /**
-     * In all topics a message comes with its letters, which do not count: more are asked for than a small limit needs.
+     * The minimum page size when searching all topics. Results include dead-letter copies, which do not count toward
+     * the limit.
      */
     private static final int COPIES_AT_ONCE = 100;
 
@@ -51,9 +53,9 @@ public final class MessageFinder {
     }
 
     /**
-     * The ids that somebody may mean, the likeliest first: as it was typed, then as most clients write it.
+     * Returns the IDs to search for: the ID as typed, then in upper case as most clients write it.
      *
-     * @throws CommandFailure if there is none: a search would take it for one without an id
+     * @throws CommandFailure if the ID is empty, because the search would then match any message
      */
     public static List<String> ids(String typed) {
         String id = typed.strip();
@@ -64,7 +66,11 @@ public final class MessageFinder {
         return id.equals(upper) || !ID.matcher(id).matches() ? List.of(id) : List.of(id, upper);
     }
 
-    /** @param whole whether all of the log was looked at */
+    /**
+     * Returns the error for a message that was not found.
+     *
+     * @param whole whether the whole log was searched
+     */
     public static CommandFailure missing(String id, boolean whole) {
         String reason;
         if (!ID.matcher(id).matches()) {
@@ -79,7 +85,7 @@ public final class MessageFinder {
         return CommandFailure.refused(reason);
     }
 
-    /** Up to the limit, in the order of their times. */
+    /** Returns up to {@code limit} matching messages, sorted by store time. */
     public Result find(List<Group> groups, FindMessagesRequest request, int limit) {
         long endNanos = System.nanoTime() + admin.timeout().toNanos();
         List<ShownMessage> messages = new ArrayList<>();
@@ -101,8 +107,8 @@ public final class MessageFinder {
     }
 
     /**
-     * Each message once, however often it became a dead letter and was sent back: as its topic had it first, if that
-     * still has it.
+     * Removes the dead-letter and redriven copies of each message, keeping the earliest copy in its original topic if
+     * that is retained.
      */
     static List<ShownMessage> originals(List<ShownMessage> messages) {
         Comparator<ShownMessage> best =
@@ -116,7 +122,7 @@ public final class MessageFinder {
         try {
             return admin.ask(group, stub -> stub.findMessages(request));
         } catch (CommandFailure e) {
-            // As "not found" it would be left out in silence, as if it had no such message.
+            // Convert the error, because "not found" would be ignored as if the broker group had no match.
             if (isInAllTopics(request) && e.isMissing()) {
                 throw CommandFailure.unreachable("broker group " + group.name()
                         + " runs an older version that can search only one topic at a time: specify the topic");

@@ -12,14 +12,14 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * What became of a message for one consumer group in one topic. A letter that is sent back has another place in its
- * topic, where all groups get it once more, and each place has a fate.
+ * The delivery outcome of a message for one consumer group in one topic. A redrive stores another copy in the topic,
+ * and each copy has its own delivery state; this record summarizes them.
  *
- * @param fate the one that tells most; of equal ones the newest
- * @param deadLetters how often the group gave it up
- * @param failure what its consumer said of the last attempt, if that failed
- * @param wasDone the group was done with it before, though the fate is another one
- * @param again the group has had it, and will get it once more
+ * @param fate the most relevant delivery state; the newest among equally relevant states
+ * @param deadLetters how often the message was dead-lettered
+ * @param failure the consumer's error text, if the last attempt failed
+ * @param wasDone whether the group acknowledged the message earlier, although its current state differs
+ * @param again whether the group has received the message and will receive it again
  */
 public record Outcome(MessageFate fate, long deadLetters, String failure, boolean wasDone, boolean again) {
 
@@ -37,7 +37,7 @@ public record Outcome(MessageFate fate, long deadLetters, String failure, boolea
             .json("again", outcome -> Optional.of(true).filter(yes -> outcome.again))
             .json("text", Outcome::sentence);
 
-    /** In the order of the fates, which is by group, topic and offset. */
+    /** Returns the outcomes, ordered by consumer group and topic. */
     public static List<Outcome> of(ExplainMessageResponse life) {
         Map<List<String>, List<MessageFate>> byReader = new LinkedHashMap<>();
         for (MessageFate fate : life.getFatesList()) {
@@ -69,7 +69,7 @@ public record Outcome(MessageFate fate, long deadLetters, String failure, boolea
                 .reduce((older, newer) -> newer)
                 .map(LifeEvent::getFailure)
                 .orElse("");
-        // A group that went back has no fate that tells of it.
+        // After an offset rewind, only the events show the earlier acknowledgement.
         boolean done = states.contains(DONE)
                 || steps.stream()
                         .anyMatch(step -> step.getWhat().equals("ACKNOWLEDGED")
@@ -93,7 +93,7 @@ public record Outcome(MessageFate fate, long deadLetters, String failure, boolea
         return fate.getPlace().getTopic();
     }
 
-    /** Such as {@code gave it up 3 times: it is a dead letter}. */
+    /** Describes the outcome in full, such as {@code moved to the dead-letter queue 3 times}. */
     public String sentence() {
         boolean isLetter = fate.getState().equals(DEAD_LETTER);
         String now = LifeWords.sentence(fate);
@@ -107,7 +107,7 @@ public record Outcome(MessageFate fate, long deadLetters, String failure, boolea
                 + (isLetter || deadLetters == 0 ? "" : "; it was dead-lettered " + LifeWords.times(deadLetters));
     }
 
-    /** For a cell of a table, such as {@code billing: dead letter}. */
+    /** Describes the outcome for a table cell, such as {@code billing: dead letter}. */
     public String brief() {
         String state = switch (fate.getState()) {
             case UNREAD -> again ? "will be redelivered" : "not read yet";

@@ -25,10 +25,10 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * A message that was found or received, in words and in JSON.
+ * A found or received message, prepared for text and JSON output.
  *
- * @param offset empty for one that waits
- * @param due when it is delivered, if it waits for that
+ * @param offset the queue offset; empty for a pending delayed or transactional message
+ * @param due the delivery time of a pending delayed message
  */
 public record ShownMessage(
         String id,
@@ -41,11 +41,11 @@ public record ShownMessage(
         Content content) {
 
     /**
-     * What its producer said of it, and its body.
+     * The body and metadata of a message.
      *
-     * @param attempt how often it was handed out, if it was received
-     * @param text its body; empty if that is no UTF-8
-     * @param lacks the right that the caller would need for its keys, properties and body; empty if it has them
+     * @param attempt the delivery attempt, if the message was received
+     * @param text the body as text; empty if it is not valid UTF-8
+     * @param lacks the permission that the caller lacks to see the keys, properties and body; empty if there is none
      */
     public record Content(
             Instant bornAt,
@@ -90,7 +90,10 @@ public record ShownMessage(
                     lacks);
         }
 
-        /** Official clients have a field for it, ours a property with the name that W3C gave it. */
+        /**
+         * Returns the trace context. RocketMQ gRPC clients use a system property, and the Argosy client the W3C
+         * {@code traceparent} user property.
+         */
         private static Optional<String> traceParent(Message message) {
             return Optional.of(message.getSystemProperties().getTraceContext())
                     .filter(context -> !context.isEmpty())
@@ -199,12 +202,12 @@ public record ShownMessage(
         return ResourceNames.isDeadLetters(topic);
     }
 
-    /** Equal for a message, its dead letters, and what was sent back of those. */
+    /** Returns a key that is equal for a message and its dead-letter and redriven copies. */
     List<String> original() {
         return List.of(brokerGroup, id, isLetter() ? property(LetterProperties.ORIGIN_TOPIC) : topic);
     }
 
-    /** Such as {@code queue 3, offset 120}. */
+    /** Describes where the message is, such as {@code queue 3, offset 120}. */
     public String place() {
         return offset.map(known -> "queue " + queueId + ", offset " + known)
                 .or(() -> due.map(time -> "scheduled for " + time))
@@ -219,12 +222,12 @@ public record ShownMessage(
         return content.properties.getOrDefault(name, "?");
     }
 
-    /** Of a dead letter: what its consumer said; empty if it said nothing. */
+    /** Returns the consumer's error text of a dead-letter message, or an empty string. */
     public String failure() {
         return content.properties.getOrDefault(LetterProperties.FAILURE, "");
     }
 
-    /** For people; control characters are as they are. */
+    /** Returns the body for display, without escaping control characters. */
     public String body() {
         if (!content.lacks.isEmpty()) {
             return "(not shown: requires permission to " + content.lacks + ")";
@@ -232,7 +235,7 @@ public record ShownMessage(
         return content.text.orElseGet(() -> "(" + content.body.remaining() + " bytes that are not text)");
     }
 
-    /** In one line, with nothing that commands a terminal. */
+    /** Returns the body as one line, with control characters escaped. */
     public String bodyInLine() {
         return ControlCharacters.shown(body());
     }

@@ -33,7 +33,7 @@ import java.util.stream.Stream;
 /** Collects health issues of stored data: parked transactions, split FIFO topics, lag and dead-letter messages. */
 final class WaitingMessages {
 
-    /** Of each broker group: each one is read from the disk. */
+    /** The maximum number of parked transactions fetched per broker group. Each costs a disk read. */
     private static final int PARKED_MAX = 100;
 
     private final AdminClient admin;
@@ -43,7 +43,7 @@ final class WaitingMessages {
         this.admin = admin;
     }
 
-    /** Replicas that have not answered are left out: that is a trouble already, and asking would take long. */
+    /** Collects the issues. Skips unresponsive replicas, which are already reported and would cause long waits. */
     static List<Trouble> troubles(AdminClient admin, List<SeenReplica> seen, boolean withGroups) {
         WaitingMessages look = new WaitingMessages(admin);
         List<Group> led = seen.stream()
@@ -73,7 +73,7 @@ final class WaitingMessages {
         return look.troubles;
     }
 
-    /** With those of its replicas that have answered, and have its log. */
+    /** Returns the broker group with only the replicas that responded and have data. */
     private static Group answering(Group group, List<SeenReplica> seen) {
         return new Group(
                 group.name(),
@@ -89,7 +89,7 @@ final class WaitingMessages {
                         .toList());
     }
 
-    /** Each replica knows them. */
+    /** Checks for parked transactions. Any replica can list them, even without a leader. */
     private void transactions(List<Group> asked) {
         ListTransactionsRequest request = ListTransactionsRequest.newBuilder()
                 .setParked(true)
@@ -121,7 +121,7 @@ final class WaitingMessages {
                         .put("seconds", seconds)));
     }
 
-    /** A FIFO topic keeps its order only while it is hosted on one broker group. */
+    /** Checks for FIFO topics that span several broker groups, which breaks their ordering. */
     private void fifoTopics(List<Group> led) {
         Map<String, SortedSet<String>> brokerGroups = new TreeMap<>();
         ask(led, "topics", this::fifoTopicsOf)
@@ -143,7 +143,7 @@ final class WaitingMessages {
         });
     }
 
-    /** Pairs of topic and broker group. */
+    /** Returns the broker group's FIFO topics, as pairs of topic and broker group name. */
     private List<Map.Entry<String, String>> fifoTopicsOf(Group where) {
         return admin.at(where).topics().stream()
                 .filter(topic -> topic.getType() == TopicType.TOPIC_TYPE_FIFO)
@@ -165,7 +165,7 @@ final class WaitingMessages {
         troubles.addAll(GroupTroubles.of(facts, letters));
     }
 
-    /** What all broker groups answer; that one does not is a trouble. */
+    /** Queries all broker groups in parallel, and records an issue for each that fails. */
     private <T> List<T> ask(List<Group> groups, String what, Function<Group, List<T>> question) {
         List<T> all = new ArrayList<>();
         List<Supplier<List<T>>> answers = AtOnce.ask(groups, question);

@@ -14,9 +14,9 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * A message that was found in some topic, and what became of it there.
+ * A message found by a search of all topics, with its delivery outcome in each consumer group.
  *
- * @param outcomes empty if they could not be found out
+ * @param outcomes empty if they could not be determined
  */
 public record Whereabouts(ShownMessage message, Optional<List<Outcome>> outcomes) {
 
@@ -29,7 +29,7 @@ public record Whereabouts(ShownMessage message, Optional<List<Outcome>> outcomes
             .json(Whereabouts::message, ShownMessage.FIELDS)
             .json("outcomes", found -> found.outcomes.map(Outcome.FIELDS::array));
 
-    /** Asks for one after the other, since each is a search, until time is up. */
+    /** Looks up the outcomes until the timeout, one message at a time because each lookup searches the log. */
     public static List<Whereabouts> of(
             List<ShownMessage> messages, AdminClient admin, List<Group> asked, Duration patience) {
         long endNanos = System.nanoTime() + patience.toNanos();
@@ -56,7 +56,7 @@ public record Whereabouts(ShownMessage message, Optional<List<Outcome>> outcomes
                         .toList());
     }
 
-    /** Brokers leave out the consumer groups that a user may not describe: those may have read it. */
+    /** Summarizes the outcomes for a table cell. Brokers omit the consumer groups that the user may not describe. */
     public String brief() {
         if (!message.isInQueue()) {
             return message.place();
