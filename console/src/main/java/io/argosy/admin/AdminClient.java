@@ -70,6 +70,8 @@ public final class AdminClient implements AutoCloseable {
     }
 
     /**
+     * Opens an admin client.
+     *
      * @param access must have the cluster secret or a user
      * @param timeout how long each request is retried
      */
@@ -101,12 +103,12 @@ public final class AdminClient implements AutoCloseable {
         return secret.isPresent();
     }
 
-    /** For secrets of users. */
+    /** Returns the encryptor for users' secrets: local with the cluster secret, and otherwise through a broker. */
     public Sealing sealing() {
         return door instanceof UserDoor user ? Sealing.by(this, user) : Sealing.with(secret(), new SecureRandom());
     }
 
-    /** How long a command tries. */
+    /** Returns how long each request is retried. */
     public Duration timeout() {
         return timeout;
     }
@@ -115,19 +117,19 @@ public final class AdminClient implements AutoCloseable {
         return access;
     }
 
-    /** The cluster's groups as its client ports tell. */
+    /** Fetches the cluster's broker groups from the configured endpoints. */
     private ClusterDescription cluster() {
         try (ClusterClient client = access.client()) {
             return client.describe(timeout);
         }
     }
 
-    /** The group of that name. */
+    /** Returns the named broker group, or fails if it does not exist. */
     public Group group(String name) {
         return named(groups(), name);
     }
 
-    /** For what only one broker group can do. */
+    /** Returns the only broker group in the list. If there are several, fails and asks for {@code --broker-group}. */
     public static Group theOnly(List<Group> groups) {
         CommandFailure.usageIf(
                 groups.size() > 1, "there are several broker groups, choose one with --broker-group: " + names(groups));
@@ -151,7 +153,7 @@ public final class AdminClient implements AutoCloseable {
         return groups;
     }
 
-    /** The groups of these names, or without names all there are. */
+    /** Returns the named broker groups, or all broker groups if no names are given. */
     public List<Group> groups(List<String> names) {
         List<Group> groups = groups();
         return names.isEmpty()
@@ -160,10 +162,10 @@ public final class AdminClient implements AutoCloseable {
     }
 
     /**
-     * Sends a request to the broker groups in parallel. A broker group that is not connected to a name server gets
-     * only one short attempt, unless that is true for all of them.
+     * Sends a request to the broker groups in parallel. A broker group that is not connected to a name server gets only
+     * one short attempt, unless that is true for all of them.
      *
-     * @return as {@link AtOnce#ask}
+     * @return the pending results, as described at {@link AtOnce#ask}
      */
     public <T> List<Supplier<T>> atOnce(List<Group> groups, Function<Group, T> question) {
         List<Group> up = BrokerGroups.up(groups);
@@ -185,12 +187,16 @@ public final class AdminClient implements AutoCloseable {
         return patiently(question, CommandFailure::isPassing);
     }
 
-    /** @param again whether the question may be answered later */
+    /**
+     * Retries the request until the timeout.
+     *
+     * @param again selects the failures that are retried
+     */
     public <T> T patiently(Supplier<T> question, Predicate<CommandFailure> again) {
         return time.once(() -> repeat(question, again));
     }
 
-    /** All that the steps ask has {@code --timeout} together. */
+    /** Runs several requests under one shared timeout. */
     public <T> T inOneTimeout(Supplier<T> steps) {
         return time.once(steps);
     }
@@ -218,17 +224,17 @@ public final class AdminClient implements AutoCloseable {
         return stub.describeReplica(DescribeReplicaRequest.getDefaultInstance());
     }
 
-    /** What each replica says of itself, or why it says nothing. */
+    /** Returns each replica's own status, or the error that prevented its response. */
     public List<Said<DescribeReplicaResponse>> describeEach(Group group) {
         return askEach(group.replicas(), AdminClient::describeReplica);
     }
 
-    /** What the replica with this admin address says of itself. */
+    /** Returns the status of the replica at the given admin address. */
     public DescribeReplicaResponse describeAt(String address) {
         return askAt(address, AdminClient::describeReplica);
     }
 
-    /** What the leader says of the group, or, without one, any replica. */
+    /** Returns the leader's view of the broker group, or any replica's view if there is no leader. */
     public DescribeReplicaResponse describe(Group group) {
         return ask(group, AdminClient::describeReplica);
     }
@@ -241,7 +247,11 @@ public final class AdminClient implements AutoCloseable {
         return ask(group, call, AdminCalls::statusOf);
     }
 
-    /** @param status what to make of an answer, if not what it says itself */
+    /**
+     * Sends a request with retries, and judges the response with a custom function.
+     *
+     * @param status returns the status that decides whether the response is a success
+     */
     public <T> T ask(Group group, Function<AdminBlockingStub, T> call, Function<T, AdminStatus> status) {
         return patiently(
                 () -> askOnce(group, call, status),
@@ -260,7 +270,7 @@ public final class AdminClient implements AutoCloseable {
     private <T> T round(Group group, Function<AdminBlockingStub, T> call, Function<T, AdminStatus> status) {
         List<Replica> order = new ArrayList<>(group.replicas());
         order.removeIf(replica -> door.address(replica).isEmpty());
-        // Other threads note silence meanwhile, and a sort needs keys that stay.
+        // Snapshot the unresponsive replicas: other threads update the set, and sort keys must be stable.
         List<Replica> silent = order.stream()
                 .filter(replica -> time.wasSilent(door.address(replica)))
                 .toList();
@@ -279,9 +289,8 @@ public final class AdminClient implements AutoCloseable {
                 if (door.refusesForAll() && e.isRefused()) {
                     throw e;
                 }
-                // Others may be asked all the same. That one is down says less than that it refuses the secret, and
-                // that
-                // less than what those say that answer: they have no leader.
+                // Try the other replicas, and keep the most informative error: "no leader" outranks a rejected secret,
+                // which outranks an unreachable replica.
                 int weight = e.isPassing() ? 1 : 2;
                 if (weight > whyWeight) {
                     why = e;
@@ -302,10 +311,10 @@ public final class AdminClient implements AutoCloseable {
         throw why;
     }
 
-    /** What one replica said, or else why it said nothing. */
+    /** The response of one replica, or the error that prevented it. */
     public record Said<T>(Replica replica, Optional<T> answer, Optional<CommandFailure> failure) {
 
-        /** The replica does not take the caller's secret, or its user lacks the right. */
+        /** Returns whether the replica rejected the request, for example for a wrong secret or a missing permission. */
         public boolean refused() {
             return failure.filter(why -> why.isRefused()).isPresent();
         }
@@ -347,14 +356,14 @@ public final class AdminClient implements AutoCloseable {
         };
     }
 
-    /** Asks the listener at the address; anything but OK fails. */
+    /** Sends the request to the given address, and fails unless the status is OK. */
     public <T extends Message> T askAt(String address, Function<AdminBlockingStub, T> call) {
         T answer = time.once(() -> call(address, false, call));
         return checked(answer, AdminCalls.statusOf(answer));
     }
 
     private <T> T call(String address, boolean othersFollow, Function<AdminBlockingStub, T> call) {
-        secret.ifPresent(ClusterSecret::look); // It may change while a command watches the cluster.
+        secret.ifPresent(ClusterSecret::look); // Reload the secret, which may be rotated during a long-running command.
         ManagedChannel channel = channelTo(address, time.toConnect(address, othersFollow));
         try {
             return call.apply(door.prepare(AdminGrpc.newBlockingStub(channel)
@@ -362,7 +371,7 @@ public final class AdminClient implements AutoCloseable {
         } catch (StatusRuntimeException e) {
             if (e.getStatus().getCode() == Status.Code.DEADLINE_EXCEEDED && channels.remove(address, channel)) {
                 time.noteSilence(address);
-                channel.shutdown(); // A new connection shows sooner than a call whether it is back.
+                channel.shutdown(); // Reconnecting detects the replica's recovery sooner than another request would.
             }
             throw door.explain(address, e.getStatus());
         }

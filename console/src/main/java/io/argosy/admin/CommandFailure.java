@@ -20,7 +20,11 @@ public final class CommandFailure extends RuntimeException {
         this(exitCode, AdminCode.ADMIN_CODE_OK, message);
     }
 
-    /** @param code with which a replica refused */
+    /**
+     * Creates a failure for a rejected admin request.
+     *
+     * @param code the status code that the replica returned
+     */
     public CommandFailure(int exitCode, AdminCode code, String message) {
         this(exitCode, code, code == AdminCode.ADMIN_CODE_NO_LEADER, false, message);
     }
@@ -33,12 +37,12 @@ public final class CommandFailure extends RuntimeException {
         this.older = older;
     }
 
-    /** The command line is wrong. */
+    /** Returns a failure for an invalid command line. */
     public static CommandFailure usage(String message) {
         return new CommandFailure(ExitCodes.USAGE, message);
     }
 
-    /** Fails with {@link #usage} if it is so. */
+    /** Throws a {@link #usage} failure if the condition is true. */
     public static void usageIf(boolean wrong, String message) {
         if (wrong) {
             throw usage(message);
@@ -61,12 +65,12 @@ public final class CommandFailure extends RuntimeException {
         return new CommandFailure(ExitCodes.REFUSED, message);
     }
 
-    /** The topic or consumer group that the command names does not exist. */
+    /** Returns a failure for a topic or consumer group that does not exist. */
     public static CommandFailure missing(String message) {
         return new CommandFailure(ExitCodes.REFUSED, AdminCode.ADMIN_CODE_NOT_FOUND, message);
     }
 
-    /** Fails with {@link #refused} if it is so. */
+    /** Throws a {@link #refused} failure if the condition is true. */
     public static void refusedIf(boolean wrong, String message) {
         if (wrong) {
             throw refused(message);
@@ -105,32 +109,32 @@ public final class CommandFailure extends RuntimeException {
         return failure instanceof CommandFailure known ? known : failed(failure.toString());
     }
 
-    /** What is asked does not answer, and may do so in a moment. */
+    /** Returns a retryable failure for a server that does not respond. */
     public static CommandFailure silent(String message) {
         return new CommandFailure(ExitCodes.NOT_REACHABLE, AdminCode.ADMIN_CODE_OK, true, false, message);
     }
 
-    /** What is asked answers, and does not know the question. */
+    /** Returns a failure for an older broker that does not support the request. */
     public static CommandFailure unknown(String message) {
         return new CommandFailure(ExitCodes.NOT_REACHABLE, AdminCode.ADMIN_CODE_OK, false, true, message);
     }
 
-    /** Whether the same question may be answered later, once a server has started or an election is over. */
+    /** Returns whether a retry may succeed, for example once a server has started or an election has finished. */
     public boolean isPassing() {
         return passing;
     }
 
-    /** Whether a broker runs an older program, which cannot do this. */
+    /** Returns whether the broker runs an older version that does not support the request. */
     public boolean isOfOlderBroker() {
         return older;
     }
 
-    /** With which a replica refused; empty if none did. */
+    /** Returns the status code with which a replica rejected the request, if any. */
     public Optional<AdminCode> code() {
         return code == AdminCode.ADMIN_CODE_OK ? Optional.empty() : Optional.of(code);
     }
 
-    /** Whether a replica has answered that there is no such thing. */
+    /** Returns whether the requested resource does not exist. */
     public boolean isMissing() {
         return code == AdminCode.ADMIN_CODE_NOT_FOUND;
     }

@@ -28,12 +28,12 @@ public final class EachBrokerGroup {
     private final List<String> wanted;
 
     private boolean partial;
-    /** Groups that could not be asked, and whose part is missing. */
+    /** The unreachable broker groups whose results are missing. */
     private final Set<String> leftOut = new TreeSet<>();
-    /** Those that could not be asked, or have no leader. */
+    /** The broker groups that were unreachable or had no leader. */
     private final Set<String> silent = new TreeSet<>();
 
-    /** What one group said. */
+    /** The response of one broker group. */
     public record Part<T>(Group group, T answer) {
         public <R> Part<R> map(Function<T, R> to) {
             return new Part<>(group, to.apply(answer));
@@ -42,23 +42,34 @@ public final class EachBrokerGroup {
 
     private record Seen<T>(T answer, boolean leaderless) {}
 
-    /** @param say takes what the user should know beside the answers */
+    /**
+     * Creates an executor for all broker groups.
+     *
+     * @param say receives notes and warnings for the user
+     */
     public EachBrokerGroup(Consumer<String> say) {
         this(say, List.of());
     }
 
-    /** @param wanted the names of the broker groups to use; empty for all */
+    /**
+     * Creates an executor for some broker groups.
+     *
+     * @param wanted the names of the broker groups to use; empty for all
+     */
     public EachBrokerGroup(Consumer<String> say, List<String> wanted) {
         this.say = say;
         this.wanted = wanted;
     }
 
-    /** Those that the command is about. */
+    /** Returns the selected broker groups. */
     public List<Group> groups(AdminClient admin) {
         return admin.groups(wanted);
     }
 
-    /** Those of them that have the topic; if there is only one, it is not asked. */
+    /**
+     * Returns the selected broker groups that host the topic. If only one broker group is selected, returns it without
+     * a check.
+     */
     public List<Group> groupsWith(AdminClient admin, String topic) {
         List<Group> groups = groups(admin);
 
@@ -69,12 +80,12 @@ public final class EachBrokerGroup {
                         .toList();
     }
 
-    /** Such as "g1,g2". */
+    /** Returns the names of the broker groups, such as "g1,g2". */
     public static String names(List<? extends Part<?>> parts) {
         return parts.stream().map(part -> part.group().name()).collect(Collectors.joining(","));
     }
 
-    /** As {@link #look}, for what the user reads. Replicas answer without a leader, too: then a note says so. */
+    /** Like {@link #look}, but also warns that a result may be stale if its broker group has no leader. */
     public <T> List<Part<T>> ask(AdminClient admin, List<Group> groups, Function<Group, T> ask) {
         List<Part<Seen<T>>> parts =
                 look(admin, groups, group -> new Seen<>(ask.apply(group), isLeaderless(admin, group)));
@@ -125,7 +136,7 @@ public final class EachBrokerGroup {
             }
         }
         if (parts.isEmpty() && !failures.isEmpty()) {
-            // A broker group that cannot be asked may have it.
+            // Report "not found" last, because an unreachable broker group may have the resource.
             throw failures.stream()
                     .map(Part::answer)
                     .min(Comparator.comparing(CommandFailure::isMissing).thenComparing(e -> !isRefusal(e)))
@@ -147,7 +158,7 @@ public final class EachBrokerGroup {
         return !failure.isMissing() && !failure.isUnreachable();
     }
 
-    /** The command goes on without a part of what it should do. */
+    /** Warns that a part of the operation was skipped, and marks the result as partial. */
     public void leaveOut(String what, CommandFailure why) {
         partial = true;
         warn(what, why);
@@ -158,7 +169,7 @@ public final class EachBrokerGroup {
         say.accept(note);
     }
 
-    /** The command ends with 5, and has said why. */
+    /** Marks the result as partial, so that the command exits with code 5. The caller has reported the reason. */
     public void endPartial() {
         partial = true;
     }
@@ -172,7 +183,7 @@ public final class EachBrokerGroup {
         requireAll(consequence, "or select the other broker groups with --broker-group");
     }
 
-    /** The same, with another way out than to wait. */
+    /** Like {@link #requireAll(String)}, but suggests the given alternative to waiting. */
     public void requireAll(String consequence, String otherwise) {
         if (!silent.isEmpty()) {
             throw CommandFailure.unreachable(
@@ -187,9 +198,9 @@ public final class EachBrokerGroup {
     }
 
     /**
-     * The same after a change of settings, if other groups can copy it.
+     * Treats a settings change as complete if the unreachable broker groups can copy it later from the others.
      *
-     * @param changedMillis as the answer tells it; 0 from a group that cannot be copied from
+     * @param changedMillis the change's timestamp from the response; 0 if that broker group cannot be copied from
      */
     public void leaveTheSilentToCopy(long changedMillis) {
         if (changedMillis != 0) {
@@ -199,7 +210,7 @@ public final class EachBrokerGroup {
         }
     }
 
-    /** The same of all groups that the command is about; what an answer notes is told. */
+    /** Sends the request to all selected broker groups, and reports any notes in the responses. */
     public <A extends Message> List<Part<A>> ask(AdminClient admin, Function<AdminBlockingStub, A> call) {
         List<Part<A>> parts = ask(admin, groups(admin), group -> admin.ask(group, call));
         for (Part<A> part : parts) {
@@ -211,12 +222,15 @@ public final class EachBrokerGroup {
         return parts;
     }
 
-    /** The items of all groups, each made to a row with the name of its group; the list can be sorted. */
+    /**
+     * Queries all selected broker groups, and converts each item into a row with its broker group's name. The returned
+     * list is mutable.
+     */
     public <T, R> List<R> list(AdminClient admin, Function<Group, List<T>> ask, BiFunction<T, String, R> row) {
         return rows(ask(admin, groups(admin), ask), items -> items, row);
     }
 
-    /** The same, of items that are a part of the answers. */
+    /** Converts the items in the responses into a mutable list of rows, each with its broker group's name. */
     public static <A, T, R> List<R> rows(
             List<Part<A>> parts, Function<A, List<T>> items, BiFunction<T, String, R> row) {
         return parts.stream()
@@ -228,11 +242,11 @@ public final class EachBrokerGroup {
         try {
             return admin.describe(group).getLeaderId() == 0;
         } catch (CommandFailure e) {
-            return false; // It has just answered, and that answer is what was asked for.
+            return false; // The broker group has just served the actual request, so ignore this failure.
         }
     }
 
-    /** For the whole command. */
+    /** Returns the command's exit code: 5 if the result is partial, and otherwise 0. */
     public int exitCode() {
         return partial || !leftOut.isEmpty() ? ExitCodes.PARTIAL : ExitCodes.OK;
     }

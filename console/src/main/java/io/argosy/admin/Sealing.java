@@ -9,14 +9,18 @@ import io.argosy.wire.access.SecretKeeper;
 import io.argosy.wire.auth.ClusterSecret;
 import java.security.SecureRandom;
 
-/** Encrypts the secrets of users for the settings of the cluster, which get a key for that with the first one. */
+/** Encrypts users' secrets for storage in the cluster settings. Adds an encryption key to the settings on first use. */
 @FunctionalInterface
 public interface Sealing {
 
-    /** @param settings that the result goes into */
+    /**
+     * Encrypts a user's secret.
+     *
+     * @param settings the settings in which the result will be stored
+     */
     ByteString seal(ClusterSettings.Builder settings, byte[] userSecret);
 
-    /** Here, where the cluster secret is known. */
+    /** Returns an encryptor that works locally with the cluster secret. */
     static Sealing with(ClusterSecret cluster, SecureRandom random) {
         return (settings, userSecret) -> keeper(settings, cluster, random).seal(userSecret, random);
     }
@@ -34,7 +38,7 @@ public interface Sealing {
                                 + " the previous cluster secret"));
     }
 
-    /** By a broker, for a superuser without the cluster secret. */
+    /** Returns an encryptor that delegates to a broker, for a superuser who does not have the cluster secret. */
     static Sealing by(AdminClient admin, UserDoor door) {
         return (settings, userSecret) -> {
             SealSecretRequest request = SealSecretRequest.newBuilder()

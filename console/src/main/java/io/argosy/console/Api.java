@@ -45,23 +45,26 @@ import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
-/** Answers the pages: lists in pieces, from what is known already; one thing by asking the cluster. */
+/**
+ * Serves the console's JSON API for one identity. Lists are paginated from the cached cluster snapshot; detail pages
+ * query the cluster.
+ */
 final class Api {
 
     private static final int FOUND_MAX = 5;
 
-    /** Of each broker group. */
+    /** The maximum number of transactions listed per broker group. */
     private static final int TRANSACTIONS_MAX = 100;
 
-    /** Of topics, and of consumer groups. */
+    /** The maximum number of deleted topics, and of deleted consumer groups, that are listed. */
     private static final int DELETED_SHOWN = 100;
 
     private static final int LETTERS_SHOWN = 8;
 
-    /** Pages of which the watcher knows nothing. */
+    /** The pages that are not covered by the cached snapshot and always query the cluster. */
     private static final Set<String> ASKED = Set.of("messages", "timers", "transactions", "clients");
 
-    /** What goes back to the browser. */
+    /** An HTTP status and JSON body. */
     record Reply(int status, JsonNode body) {}
 
     private final Watcher watcher;
@@ -75,9 +78,11 @@ final class Api {
     private final String user;
 
     /**
-     * @param sight what may be shown of what the watcher knows
-     * @param backend as the user, or as the console itself
-     * @param user empty for the console itself
+     * Creates the API for one identity.
+     *
+     * @param sight supplies the part of the cluster snapshot that this identity may see
+     * @param backend the cluster access of the user, or of the console itself
+     * @param user the user's name; empty for the console itself
      */
     Api(Watcher watcher, Supplier<Known> sight, Backend backend, String user, Jobs jobs, InstantSource clock) {
         ClusterReader reader = backend.reader();
@@ -96,7 +101,11 @@ final class Api {
         return Json.object().put("error", text);
     }
 
-    /** @param path below {@code /api/}, decoded */
+    /**
+     * Handles a read request.
+     *
+     * @param path the decoded path below {@code /api/}
+     */
     Reply read(String path, Map<String, String> query) {
         int slash = path.indexOf('/');
         String page = slash < 0 ? path : path.substring(0, slash);
@@ -122,7 +131,7 @@ final class Api {
         ArrayNode brokerGroups = answer.putArray("brokerGroups");
         known.cluster().orElseThrow().groups().forEach(group -> brokerGroups.add(group.name()));
         if (known.down() && (ASKED.contains(page) || !thing.isEmpty())) {
-            // The question would take its whole time.
+            // The cluster is down, so a query would only wait for its timeout.
             return new Reply(200, answer.put("failed", known.problem().orElseThrow()));
         }
         try {
@@ -207,7 +216,7 @@ final class Api {
         return new Reply(200, answer);
     }
 
-    /** The last ones that were deleted, and how many there are. */
+    /** Adds the most recently deleted resources and their total number. */
     private void deleted(ObjectNode answer, Deleted.Kind kind) {
         Listing<Deleted> all = reader.report(new ListDeleted(kind));
         ArrayNode shown =
@@ -216,8 +225,8 @@ final class Api {
     }
 
     /**
-     * By quarters, of which a page makes the hours of its zone. Counted for the whole cluster: a user that may not see
-     * that sees the next messages alone.
+     * Counts delayed messages in 15-minute intervals, which the page groups into local hours. Returns an empty object
+     * if the user may not see cluster-wide counts.
      */
     private JsonNode hours() {
         return CommandFailure.unless(
@@ -225,7 +234,7 @@ final class Api {
                 .orElseGet(Json::object);
     }
 
-    /** @param request with the words of a command; its answer says how it ended */
+    /** Applies the change that the request describes, and returns its exit code and output. */
     Reply change(String path, JsonNode request) {
         List<String> words = new ArrayList<>();
         request.path("words").forEach(word -> words.add(word.asText()));
@@ -233,7 +242,7 @@ final class Api {
             return new Reply(404, error("unknown API path"));
         }
         if (watcher.known().cluster().isEmpty()) {
-            // It may have access control: then this needs a user.
+            // Until the access control mode is known, the request may need a login.
             return new Reply(503, error("the console has not connected to the cluster yet; retry in a moment"));
         }
         ChangeRequest decoded;
@@ -255,7 +264,7 @@ final class Api {
                         .put("err", answer.err().strip().replaceFirst("^argosy: ", "")));
     }
 
-    /** In broker groups that are leaving, by their names; those that do not tell are left out. */
+    /** Adds the remaining data of each draining broker group that reports it. */
     private void whatIsLeft(ObjectNode answer, Known.Status cluster) {
         ObjectNode left = answer.putObject("left");
         if (cluster.groups().stream().anyMatch(ClusterDescription.Group::leaving)) {
@@ -268,7 +277,7 @@ final class Api {
         }
     }
 
-    /** For the menu, by page: how many troubles need somebody, and how bad the first of them is, which is the worst. */
+    /** Adds the menu badges: for each page, the number of issues that need attention and their highest severity. */
     private static void marks(ObjectNode marks, List<Trouble> troubles) {
         for (Trouble trouble : troubles) {
             TroubleKind kind = trouble.kind();
@@ -338,8 +347,11 @@ final class Api {
     }
 
     /**
-     * @param group may be deleted: its letters stay
-     * @param query {@code counted}, from the answer before: the letters are not read again while that holds
+     * Adds the dead-letter details of a consumer group.
+     *
+     * @param group the consumer group, which may have been deleted
+     * @param query may contain {@code counted} from the previous response; the messages are not read again while it
+     *     matches
      */
     private void letters(ObjectNode answer, Known known, String group, Map<String, String> query) {
         Optional<LetterSum> sum = known.lettersOf(group);
@@ -384,13 +396,13 @@ final class Api {
             ArrayNode past = answer.putArray("past");
             seen.get().past().writeTo(past, known.atMillis(), span);
             if (seen.get().state() != GroupState.UNKNOWN) {
-                // The watcher may have recorded a newer lag while the commands above ran.
+                // The watcher may have recorded a newer lag while the queries above ran.
                 past.set(past.size() - 1, seen.get().facts().lag());
             }
         }
     }
 
-    /** Who reads, and who has left; nothing if the cluster cannot tell. */
+    /** Returns the group's connected and recently disconnected consumers, or an empty list if the query fails. */
     private List<ListClients.Row> clientsOf(String group) {
         // Without a leader, or with older brokers, the rest of the page is still worth showing.
         return CommandFailure.unless(
@@ -398,7 +410,7 @@ final class Api {
                 .orElse(List.of());
     }
 
-    /** Messages a second that each gets, of all broker groups. */
+    /** Adds each connected consumer's rate in messages per second, summed over all broker groups. */
     private static void members(ObjectNode members, List<ListClients.Row> clients) {
         Map<String, Double> rates = new LinkedHashMap<>();
         for (ListClients.Row row : clients) {
@@ -409,7 +421,7 @@ final class Api {
         rates.forEach(members::put);
     }
 
-    /** A client has a line for each broker group that it is connected to. */
+    /** Adds one page of the client list, which has a row for each client and broker group. */
     private void clients(ObjectNode answer, Map<String, String> query) {
         Listing<ListClients.Row> all = clients.get();
         List<ListClients.Row> found = all.items().stream()

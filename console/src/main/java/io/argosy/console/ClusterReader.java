@@ -14,12 +14,18 @@ import java.util.List;
 public interface ClusterReader {
 
     /**
+     * A query result with its completeness and warnings.
+     *
      * @param whole whether every broker group responded
-     * @param warnings the notes beside the result, such as which broker group was skipped
+     * @param warnings the notes on the result, such as which broker group was skipped
      */
     record Response<R>(R report, boolean whole, String warnings) {}
 
-    /** @throws CommandFailure if there is no result */
+    /**
+     * Runs a query.
+     *
+     * @throws CommandFailure if there is no result
+     */
     <R extends Report> Response<R> read(Query<R> query);
 
     default <R extends Report> R report(Query<R> query) {

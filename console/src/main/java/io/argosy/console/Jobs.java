@@ -16,7 +16,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 
 /**
- * Runs the console's commands on background threads, so that a long command such as a rate-limited redrive outlives its
+ * Runs the console's changes on background threads, so that a long command such as a rate-limited redrive outlives its
  * HTTP request. A user can start a command only while holding fewer slots than are free, so one user cannot take all of
  * them.
  */

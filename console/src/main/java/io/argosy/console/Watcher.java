@@ -307,7 +307,8 @@ final class Watcher implements AutoCloseable {
         GroupFigures before = last.figures();
         GroupFigures now = row.figures();
         boolean deserted = before.getClients() == 0 && now.getClients() == 0;
-        return !before.getTopicsList().equals(now.getTopicsList()) // Subscribing to an existing topic adds all its messages at once.
+        return !before.getTopicsList()
+                        .equals(now.getTopicsList()) // Subscribing to an existing topic adds all its messages at once.
                 || now.getDeletedUnread() < before.getDeletedUnread()
                 || (deserted
                         && Counter.of(row.total()).taken()

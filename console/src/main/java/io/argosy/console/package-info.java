@@ -1,5 +1,5 @@
 /**
- * The web console. It reads the cluster through the queries of the admin library, so a page shows the same figures as
+ * The web console. It reads the cluster through the queries of the admin library, so a page shows the same values as
  * the CLI. A button applies the same change as the CLI command that its dialog shows.
  */
 @NullMarked

@@ -16,13 +16,18 @@ import java.util.Optional;
 public record GroupRow(ListedGroup group, String brokerGroup, Optional<Rate> rate) {
 
     /**
-     * Messages per second.
+     * The consumption and arrival rates, in messages per second.
      *
-     * @param lateIn the time until the oldest unread message exceeds the user's age limit; empty if there is no forecast
+     * @param lateIn the time until the oldest unread message exceeds the user's age limit; empty if there is no
+     *     forecast
      */
     public record Rate(double taken, double arriving, Optional<Duration> lateIn) {}
 
-    /** @param seconds the age of the oldest unread message; 0 if there is none */
+    /**
+     * The consumer group's statistics for one topic.
+     *
+     * @param seconds the age of the oldest unread message; 0 if there is none
+     */
     public record InTopic(GroupTopicFigures figures, double seconds) {
         /** Returns the time since which all deliveries have failed; empty unless the consumer group backs off. */
         public Optional<Instant> allFailSince() {
@@ -40,7 +45,7 @@ public record GroupRow(ListedGroup group, String brokerGroup, Optional<Rate> rat
         return group.name();
     }
 
-    /** Returns zeros if the broker group reported no figures. */
+    /** Returns the statistics, or zeros if the broker group reported none. */
     public GroupFigures figures() {
         return group.figures().orElse(GroupFigures.getDefaultInstance());
     }
@@ -49,7 +54,7 @@ public record GroupRow(ListedGroup group, String brokerGroup, Optional<Rate> rat
         return figures().getByTopicList().stream().map(this::withAge).toList();
     }
 
-    /** Returns the figures of all topics together, under an empty topic name. */
+    /** Returns the statistics of all topics together, under an empty topic name. */
     public InTopic total() {
         GroupFigures all = figures();
         return withAge(GroupTopicFigures.newBuilder()

@@ -31,18 +31,25 @@ import java.util.OptionalLong;
  */
 public record CountDeadLetters(String group) implements Query.Admin<Listing<CountDeadLetters.Letters>> {
 
-    /** For those that failed again, of each consumer group. A page has up to 1,000 letters or 4 MiB. */
+    /**
+     * The maximum number of pages read per consumer group to count repeated failures. A page has up to 1,000 messages
+     * or 4 MiB.
+     */
     private static final int PAGES_MAX = 10;
 
     /**
-     * Of one consumer group.
+     * The dead-letter counts of one consumer group in one broker group.
      *
-     * @param waiting empty while no leader tells which have gone back
-     * @param again empty then as well, and for a user that may not read the letters
+     * @param waiting the number of messages not yet redriven; empty if there is no leader
+     * @param again the messages that failed again after a redrive; empty without a leader or without read permission
      */
     public record Letters(String group, String brokerGroup, long all, Optional<Long> waiting, Optional<Again> again) {}
 
-    /** @param more not all were looked at */
+    /**
+     * The number of dead-letter messages that failed again after a redrive.
+     *
+     * @param more whether the count is only a lower bound
+     */
     public record Again(long letters, boolean more) {
         static final Again NONE = new Again(0, false);
 
@@ -67,7 +74,7 @@ public record CountDeadLetters(String group) implements Query.Admin<Listing<Coun
                 "DeadLetters", each.list(admin, where -> in(admin, where), (letters, where) -> letters), FIELDS);
     }
 
-    /** By the name of the consumer group. */
+    /** Returns the counts in one broker group, ordered by consumer group. */
     List<Letters> in(AdminClient admin, Group where) {
         List<ListedTopic> topics = admin.at(where).topics(DEAD_LETTER_PREFIX, true).stream()
                 .filter(topic -> group.isEmpty() || group.equals(group(topic)))
@@ -93,7 +100,8 @@ public record CountDeadLetters(String group) implements Query.Admin<Listing<Coun
         if (redriven.isEmpty()) {
             return new Letters(group(topic), where.name(), all, Optional.of(all), Optional.of(Again.NONE));
         }
-        // The topic may have been deleted, and made again by the next letter. Letters may have come since it was asked.
+        // Do not trust the redrive lag blindly: the dead-letter topic may have been re-created, or may have grown since
+        // it was counted.
         Optional<Long> waiting = redriven.get()
                 .figures()
                 .map(back -> back.getTopicsList().contains(topic.name()) ? Math.min(all, back.getLag()) : all);

@@ -18,12 +18,12 @@ public record ListTopics() implements Query.Admin<Listing<ListTopics.Row>> {
 
     public record Row(ListedTopic topic, String brokerGroup) {
 
-        /** Without figures. */
+        /** Creates a row without message counts. */
         public Row(TopicInfo settings, String brokerGroup) {
             this(new ListedTopic(settings, Optional.empty()), brokerGroup);
         }
 
-        /** Older brokers report no type. */
+        /** Returns the topic type. Older brokers report none, which means normal. */
         public String type() {
             return topic.settings().getType() == TopicType.TOPIC_TYPE_FIFO ? "fifo" : "normal";
         }
@@ -41,7 +41,7 @@ public record ListTopics() implements Query.Admin<Listing<ListTopics.Row>> {
             return topic.settings().getWhenFull() == WhenFull.WHEN_FULL_REFUSE ? "refuse" : "delete-oldest";
         }
 
-        /** Empty unless a shorter retention does not count yet. */
+        /** Returns the value only while a shortened retention period has not taken effect yet. */
         Optional<Long> ifShortened(ToLongFunction<TopicInfo> value) {
             return Optional.of(value.applyAsLong(topic.settings())).filter(millis -> millis != 0);
         }

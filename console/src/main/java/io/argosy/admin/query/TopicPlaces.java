@@ -11,7 +11,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.function.Function;
 
-/** A topic, as each broker group that has it tells it; at least one. */
+/** The settings of one topic in each broker group that hosts it. There is at least one broker group. */
 public record TopicPlaces(List<Part<TopicInfo>> parts) {
     public TopicPlaces {
         parts = parts.stream()
@@ -27,7 +27,7 @@ public record TopicPlaces(List<Part<TopicInfo>> parts) {
         return parts.stream().map(Part::group).toList();
     }
 
-    /** With the settings that all will have. */
+    /** Returns the newest settings, to which all broker groups will converge. */
     public TopicInfo newest() {
         return NewestSettings.among(parts.stream().map(Part::answer).toList());
     }
@@ -40,7 +40,10 @@ public record TopicPlaces(List<Part<TopicInfo>> parts) {
         return shares().stream().mapToInt(Integer::intValue).sum();
     }
 
-    /** The fields of the first place stand where those of the only one always stood. */
+    /**
+     * Returns the JSON of the first broker group's settings, with all group names and the total queue count. The shape
+     * is the same for one broker group and for several.
+     */
     public ObjectNode json() {
         return ListTopics.FIELDS
                 .json(new Row(parts.get(0).answer(), EachBrokerGroup.names(parts)))

@@ -31,11 +31,13 @@ import java.util.function.BinaryOperator;
 import java.util.stream.Collectors;
 
 /**
- * What keeps a broker group from leaving the cluster: what its leader tells, and what only the other groups know.
+ * The data and dependencies that prevent the removal of a broker group, collected from its leader and from the other
+ * broker groups.
  *
- * @param kept messages that it has, read or not
- * @param deleted topics that could still come back
- * @param passed producers that still send to it, with the age of their last send; they do not keep it
+ * @param kept the number of stored messages, read or unread
+ * @param deleted the deleted topics that could still be restored
+ * @param passed the producers whose sends it still forwards, with the age of their last send; these do not prevent the
+ *     removal
  */
 public record WhatIsLeft(
         String brokerGroup,
@@ -55,7 +57,11 @@ public record WhatIsLeft(
                                 + " no leader; check 'argosy raft status' and try again"));
     }
 
-    /** @throws CommandFailure if any of the groups cannot be asked */
+    /**
+     * Determines what remains in the broker group.
+     *
+     * @throws CommandFailure if any broker group cannot be queried
+     */
     public static WhatIsLeft in(Group group, List<Group> all, AdminClient admin) {
         DescribeLeftResponse own =
                 admin.ask(group, stub -> stub.describeLeft(DescribeLeftRequest.getDefaultInstance()));
@@ -89,7 +95,9 @@ public record WhatIsLeft(
             about.setKind(Left.Kind.UNREAD).setCount(topic.getMessages());
             for (String reader : readers.getOrDefault(topic.getName(), Set.of())) {
                 if (topic.getMessages() > 0 && !topic.getReadersList().contains(reader)) {
-                    items.remove(about.clearGroup().build()); // It has a reader after all.
+                    items.remove(about.clearGroup()
+                            .build()); // Replace the "no consumer group reads it" entry, because the topic is read in
+                                       // another broker group.
                     items.add(about.setGroup(reader).build());
                 }
             }
@@ -107,7 +115,7 @@ public record WhatIsLeft(
                 group.name(), own.getLeaving(), items, kept, own.getDeletedTopicsList(), passed(group, admin));
     }
 
-    /** Each replica passes sends on by itself. */
+    /** Collects the forwarded producers from all replicas, because each replica forwards sends independently. */
     private static SortedMap<String, Duration> passed(Group group, AdminClient admin) {
         SortedMap<String, Duration> passed = new TreeMap<>();
         admin.describeAll(group).stream()
@@ -119,7 +127,7 @@ public record WhatIsLeft(
         return passed;
     }
 
-    /** Empty if no producer still sends to it. */
+    /** Returns a warning about producers that still send to the broker group, if there are any. */
     public Optional<String> warning() {
         if (passed.isEmpty()) {
             return Optional.empty();
@@ -136,7 +144,7 @@ public record WhatIsLeft(
                         + " group is removed. Go and Rust producers switch within 30 s of the removal." + producers);
     }
 
-    /** What does not keep it, and is deleted with it; empty if there is nothing. */
+    /** Describes the data that does not prevent the removal but is deleted by it, if there is any. */
     public Optional<String> loss() {
         List<String> lost = new ArrayList<>();
         if (kept > 0) {
@@ -173,12 +181,12 @@ public record WhatIsLeft(
                 .map(millis -> Instant.ofEpochMilli(millis).truncatedTo(ChronoUnit.SECONDS));
     }
 
-    /** A line for each. */
+    /** Describes the remaining items, one per line. */
     public String text() {
         return items.stream().map(left -> "  " + text(left)).collect(Collectors.joining(System.lineSeparator()));
     }
 
-    /** What it is, and how it ends. */
+    /** Describes one remaining item and how to resolve it. */
     private String text(Left left) {
         String here = " --broker-group " + brokerGroup;
         String topic = "topic " + left.getTopic();
