@@ -99,7 +99,7 @@ public final class DevCommand implements Runnable {
         Path where = folder.toAbsolutePath().normalize();
         CommandFailure.usageIf(Files.isRegularFile(where), where + " is a file, but --dir must be a directory");
         CommandFailure.usageIf(
-                groups < 1 || groups > DevCluster.GROUPS_MAX, "--groups must be from 1 to" + DevCluster.GROUPS_MAX);
+                groups < 1 || groups > DevCluster.GROUPS_MAX, "--groups must be from 1 to " + DevCluster.GROUPS_MAX);
         groups = Math.max(groups, DevCluster.groupsIn(where));
         DevPorts ports;
         DevCluster cluster;
