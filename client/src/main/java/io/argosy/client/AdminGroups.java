@@ -73,7 +73,7 @@ record AdminGroups(AdminScope scope) {
         String what = "configuring consumer group " + change.getName();
         Map<String, ConfigureGroupResponse> done =
                 new TreeMap<>(scope.askEach(brokerGroups, AdminGrpc.getConfigureGroupMethod(), request, what));
-        // A consumer may have made the group meanwhile, with the settings that all have.
+        // A consumer may have created the group in the meantime, with the default settings.
         done.putAll(scope.askEach(
                 brokerGroups.stream().filter(where -> !done.containsKey(where)).toList(),
                 AdminGrpc.getConfigureGroupMethod(),
@@ -83,7 +83,7 @@ record AdminGroups(AdminScope scope) {
     }
 
     boolean delete(String name) {
-        // All have answered before anything is deleted.
+        // Every broker group must respond before anything is deleted.
         Set<String> places = places(scope.brokerGroups(), name).keySet();
         if (places.size() > 1) {
             places.forEach(where -> requireNoConsumer(where, name));
@@ -147,7 +147,7 @@ record AdminGroups(AdminScope scope) {
         if (knowing.isEmpty()) {
             throw AdminScope.noGroup(request.getGroup());
         }
-        // Else the group would read from the beginning where it has not read yet.
+        // Create the consumer group where it is missing, or it would read from the beginning there.
         configure(
                 withTopic.stream().filter(where -> !knowing.containsKey(where)).toList(),
                 knowing,

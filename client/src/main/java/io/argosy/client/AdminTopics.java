@@ -96,7 +96,7 @@ record AdminTopics(AdminScope scope) {
     boolean delete(String name) {
         DeleteTopicRequest request =
                 DeleteTopicRequest.newBuilder().setName(name).build();
-        // All have answered before anything is deleted.
+        // Every broker group must respond before anything is deleted.
         Map<String, DescribeTopicResponse> places = places(scope.brokerGroups(), name);
         scope.askEach(places.keySet(), AdminGrpc.getDeleteTopicMethod(), any -> request, "deleting topic " + name);
         return !places.isEmpty();

@@ -131,7 +131,7 @@ public final class ArgosyAdmin {
         return new AdminGroups(scope).describe(name);
     }
 
-    /** All consumer groups with their lag, by name. */
+    /** Lists all consumer groups with their lag, sorted by name. */
     public List<GroupLag> groups() {
         return new AdminGroups(scope).list();
     }
