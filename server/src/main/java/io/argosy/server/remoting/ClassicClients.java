@@ -78,7 +78,7 @@ public final class ClassicClients implements SecondProtocol {
         handlers.put(RequestCode.GET_CLUSTER_INFO, routes::brokers);
         handlers.put(RequestCode.LIST_SYSTEM_TOPICS, Routes::systemTopics);
         // Name servers learn of a deleted topic from the brokers.
-        handlers.put(RequestCode.DELETE_TOPIC_ROUTE, request -> request.done(Map.of()));
+        handlers.put(RequestCode.DELETE_TOPIC_ROUTE, request -> request.done());
         handlers.put(RequestCode.CHANGE_KEY_VALUE_CONFIG, Routes::changeKeyValueConfig);
         handlers.put(
                 RequestCode.END_TRANSACTION,

@@ -19,6 +19,7 @@ import io.grpc.netty.shaded.io.netty.util.ReferenceCountUtil;
 import java.net.SocketAddress;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -113,11 +114,7 @@ public final class ClassicConnection extends ByteToMessageDecoder
     }
 
     private ChannelHandlerContext context() {
-        ChannelHandlerContext current = context;
-        if (current == null) {
-            throw new IllegalStateException("the connection has not begun");
-        }
-        return current;
+        return Objects.requireNonNull(context, "the connection has not begun");
     }
 
     public ClientConnection client() {
@@ -489,10 +486,8 @@ public final class ClassicConnection extends ByteToMessageDecoder
 
     /** Stops reading while the client does not read its responses, or a frame waits for memory. */
     private void readIfPossible() {
-        context()
-                .channel()
-                .config()
-                .setAutoRead(!awaitsMemory && context().channel().isWritable());
+        var channel = context().channel();
+        channel.config().setAutoRead(!awaitsMemory && channel.isWritable());
     }
 
     /** Returns whether the server can send the client a request now, without buffering it in memory. */

@@ -6,7 +6,6 @@ import io.argosy.proto.v2.MessagingServiceGrpc;
 import io.argosy.proto.v2.TransactionResolution;
 import io.argosy.wire.batch.RecallHandles;
 import java.time.Duration;
-import java.util.Map;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -53,7 +52,7 @@ public final class EndTransactionHandler {
     void end(Request request) {
         int decision = (int) request.number("commitOrRollback");
         if (decision != COMMIT && decision != ROLL_BACK) {
-            request.done(Map.of()); // The producer has not decided yet.
+            request.done(); // The producer has not decided yet.
             return;
         }
         String messageId =

@@ -8,6 +8,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.Status;
+import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -71,10 +72,7 @@ public final class FrameCall extends ServerCall<ByteString, ByteString> {
     }
 
     private ServerCall.Listener<ByteString> listener() {
-        if (handler == null) {
-            throw new IllegalStateException("the call has not begun");
-        }
-        return handler;
+        return Objects.requireNonNull(handler, "the call has not begun");
     }
 
     /** Cancels the call. Does nothing if the call has already ended. */
@@ -129,11 +127,6 @@ public final class FrameCall extends ServerCall<ByteString, ByteString> {
     @Override
     public synchronized boolean isCancelled() {
         return closed;
-    }
-
-    @Override
-    public boolean isReady() {
-        return true; // Responses are collected until the call ends.
     }
 
     @Override

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
@@ -98,7 +99,12 @@ public record Json(Map<String, Object> members) {
 
     /** Returns a JSON array of the strings. */
     public static String array(Collection<String> texts) {
-        return texts.stream().map(Json::quoted).collect(Collectors.joining(",", "[", "]"));
+        return '[' + join(texts, Json::quoted) + ']';
+    }
+
+    /** Encodes the elements of an array or the members of an object, and separates them with commas. */
+    public static <T> String join(Collection<T> items, Function<T, String> encoder) {
+        return items.stream().map(encoder).collect(Collectors.joining(","));
     }
 
     private static final class Reader {

@@ -1,19 +1,16 @@
 package io.argosy.server.remoting;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import io.argosy.proto.v2.Resource;
 import io.argosy.proto.v2.Status;
 import io.argosy.server.listener.ByteBudget;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
-import io.grpc.MethodDescriptor.PrototypeMarshaller;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -83,7 +80,7 @@ public final class Request {
     }
 
     public String text(String name) {
-        return find(name).orElseThrow(() -> new Result.Refused(Result.ILLEGAL, "the field " + name + " is missing"));
+        return find(name).orElseThrow(() -> Result.illegal("the field " + name + " is missing"));
     }
 
     public String textOr(String name, String other) {
@@ -105,7 +102,7 @@ public final class Request {
         try {
             return Long.parseLong(text);
         } catch (NumberFormatException e) {
-            throw new Result.Refused(Result.ILLEGAL, "the field " + name + " is not a number: " + text);
+            throw Result.illegal("the field " + name + " is not a number: " + text);
         }
     }
 
@@ -116,15 +113,13 @@ public final class Request {
     /** Parses the body as JSON. */
     public Json body() {
         if (frame.body().size() > TEXT_BYTES_MAX) {
-            throw new Result.Refused(
-                    Result.ILLEGAL,
-                    "the body has " + frame.body().size() + " bytes; " + TEXT_BYTES_MAX
-                            + " are allowed in this request");
+            throw Result.illegal("the body has " + frame.body().size() + " bytes; " + TEXT_BYTES_MAX
+                    + " are allowed in this request");
         }
         try {
             return Json.parse(frame.body().toStringUtf8());
         } catch (IllegalArgumentException e) {
-            throw new Result.Refused(Result.ILLEGAL, "the body cannot be read: " + e.getMessage());
+            throw Result.illegal("the body cannot be read: " + e.getMessage());
         }
     }
 
@@ -148,6 +143,11 @@ public final class Request {
         return connection.state().clientId(group);
     }
 
+    /** Returns the client's address, as {@code host:port}. */
+    public String address() {
+        return connection.client().address();
+    }
+
     /** Returns the gRPC headers that identify the client of this request. */
     public Metadata headers(String clientId) {
         return connection.clients().headers(this, clientId);
@@ -161,6 +161,10 @@ public final class Request {
 
     public void answer(int code, String why) {
         answer(code, why, Map.of(), ByteString.EMPTY);
+    }
+
+    public void done() {
+        done(Map.of());
     }
 
     public void done(Map<String, String> fields) {
@@ -180,7 +184,7 @@ public final class Request {
             log.debug(
                     "cannot return the committed offset to a remoting consumer group={} address={} reason={}",
                     textOr("consumerGroup", ""),
-                    connection.client().address(),
+                    address(),
                     why);
             if (Language.failsWithoutField(frame.language())) {
                 connection.answer(this, frame.answer(Result.DONE, why, Map.of(), ByteString.EMPTY));
@@ -193,7 +197,7 @@ public final class Request {
             log.debug(
                     "a failed request of a Go client gets no response code={} address={} reason={}",
                     frame.code(),
-                    connection.client().address(),
+                    address(),
                     why);
             connection.leaveUnanswered(this);
         } else {
@@ -272,8 +276,9 @@ public final class Request {
             MessageLite message,
             Duration timeout,
             Consumer<A> answered) {
-        callStreaming(
-                method, clientId, message, timeout, responses -> answered.accept(parse(method, responses.get(0))));
+        callStreaming(method, clientId, message, timeout, responses -> {
+            answered.accept(method.parseResponse(responses.get(0).newInput()));
+        });
     }
 
     /**
@@ -299,21 +304,16 @@ public final class Request {
             @Override
             public void end(io.grpc.Status status) {
                 connection.calls.remove(call[0]);
-                if (!isAnswered()
-                        && (status.getCode() == io.grpc.Status.Code.PERMISSION_DENIED
-                                || status.getCode() == io.grpc.Status.Code.UNAUTHENTICATED)) {
-                    denial.accept(String.valueOf(status.getDescription()));
-                    return;
+                String why = String.valueOf(status.getDescription());
+                switch (status.getCode()) {
+                    case OK -> {
+                        whenWritten(call[0]::read);
+                        run(() -> answered.accept(messages));
+                    }
+                    case PERMISSION_DENIED, UNAUTHENTICATED -> (isAnswered() ? failure : denial).accept(why);
+                    case DEADLINE_EXCEEDED -> fail("no leader responded in time");
+                    default -> fail(why);
                 }
-                if (!status.isOk()) {
-                    failure.accept(
-                            status.getCode() == io.grpc.Status.Code.DEADLINE_EXCEEDED
-                                    ? "no leader responded in time"
-                                    : String.valueOf(status.getDescription()));
-                    return;
-                }
-                whenWritten(call[0]::read);
-                run(() -> answered.accept(messages));
             }
         });
         call[0] = started;
@@ -325,18 +325,6 @@ public final class Request {
         onCancel(() -> started.cancel(io.grpc.Status.CANCELLED));
     }
 
-    @SuppressWarnings("unchecked") // The prototype is a response of the method.
-    private static <A> A parse(MethodDescriptor<?, A> method, ByteString bytes) {
-        Object prototype = ((PrototypeMarshaller<A>) method.getResponseMarshaller()).getMessagePrototype();
-        try {
-            return (A) ((MessageLite) Objects.requireNonNull(prototype))
-                    .getParserForType()
-                    .parseFrom(bytes);
-        } catch (InvalidProtocolBufferException e) {
-            throw new IllegalStateException("an answer of this process cannot be read", e);
-        }
-    }
-
     /** Runs the action, and turns an exception into an error response. */
     void run(Runnable action) {
         try {
@@ -344,11 +332,7 @@ public final class Request {
         } catch (Result.Refused refused) {
             answer(refused.code, refused.why());
         } catch (RuntimeException e) {
-            log.error(
-                    "a request of a remoting client failed code={} address={}",
-                    frame.code(),
-                    connection.client().address(),
-                    e);
+            log.error("a request of a remoting client failed code={} address={}", frame.code(), address(), e);
             fail("see the server's log");
         }
     }

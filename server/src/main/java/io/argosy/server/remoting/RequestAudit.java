@@ -37,7 +37,7 @@ public record RequestAudit(ClassicAudit audit) {
     /** The audit log attributes an event without a user to the cluster secret, so such requests are left out. */
     private void record(Kind kind, String user, Request request, String action, String resource, String details) {
         if (!user.isEmpty()) {
-            String address = request.connection.client().address();
+            String address = request.address();
             audit.record(new Event(kind, cut(user), address, cut(action), cut(resource), cut(details)));
         }
     }

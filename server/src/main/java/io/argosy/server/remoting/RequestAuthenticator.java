@@ -105,12 +105,10 @@ final class RequestAuthenticator {
 
     /** Adds the signature of the request, if it has one, to the headers of a call that a broker will check. */
     static void forwardSignature(Request request, Metadata headers) {
-        request.find(ACCESS_KEY)
-                .ifPresent(accessKey -> new ClassicSignature(
-                                accessKey,
-                                signed(request.frame, SIGNATURE).toByteArray(),
-                                request.textOr(SIGNATURE, ""))
-                        .putInto(headers));
+        request.find(ACCESS_KEY).ifPresent(accessKey -> {
+            byte[] signed = signed(request.frame, SIGNATURE).toByteArray();
+            new ClassicSignature(accessKey, signed, request.textOr(SIGNATURE, "")).putInto(headers);
+        });
     }
 
     private Identity identify(Request request, boolean inEveryMode) {

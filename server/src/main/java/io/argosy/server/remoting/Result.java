@@ -1,6 +1,5 @@
 package io.argosy.server.remoting;
 
-import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.Status;
 import io.argosy.wire.access.Quota;
 
@@ -45,8 +44,9 @@ public final class Result {
 
     private Result() {}
 
-    public static int of(Status status) {
-        return of(status.getCode());
+    /** Returns the exception that rejects an invalid request. */
+    public static Refused illegal(String why) {
+        return new Refused(ILLEGAL, why);
     }
 
     /** Returns the code for a response to a send. Only an exhausted quota makes a retry on another broker pointless. */
@@ -54,8 +54,8 @@ public final class Result {
         return code == BUSY && !reason.contains(Quota.USED_UP) ? UNAVAILABLE : code;
     }
 
-    private static int of(Code code) {
-        return switch (code) {
+    public static int of(Status status) {
+        return switch (status.getCode()) {
             case OK -> DONE;
             case TOO_MANY_REQUESTS, HA_NOT_AVAILABLE -> BUSY;
             case FORBIDDEN, UNAUTHORIZED -> NO_RIGHT;

@@ -3,7 +3,6 @@ package io.argosy.server.remoting;
 import io.argosy.proto.v2.MessagingServiceGrpc;
 import io.argosy.proto.v2.Permission;
 import io.argosy.proto.v2.QueryRouteRequest;
-import io.argosy.proto.v2.Resource;
 import io.argosy.wire.name.Addresses;
 import io.argosy.wire.name.ResourceNames;
 import io.argosy.wire.route.Caller;
@@ -20,6 +19,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Handles the route requests of remoting clients. Clients retry a send immediately only on another broker name, so each
@@ -104,7 +104,7 @@ public final class Routes {
      */
     static void changeKeyValueConfig(Request request) {
         if (request.text("namespace").equals("ORDER_TOPIC_CONFIG")) {
-            request.done(Map.of());
+            request.done();
         } else {
             request.answer(Result.UNKNOWN_CODE, "Argosy name servers do not store key-value configuration");
         }
@@ -134,15 +134,12 @@ public final class Routes {
         }
         if (request.frame.fields().values().stream().mapToInt(String::length).sum() > FIELD_CHARS_MAX) {
             // A name server forwards the signed fields to a broker as headers, whose size is limited.
-            throw new Result.Refused(Result.ILLEGAL, "the request is too long");
+            throw Result.illegal("the request is too long");
         }
         // The gRPC route query checks the permission. Its route is not used, because it has another form.
+        var query = QueryRouteRequest.newBuilder().setTopic(Request.resource(topic));
         request.call(
-                MessagingServiceGrpc.getQueryRouteMethod(),
-                request.clientId(""),
-                QueryRouteRequest.newBuilder().setTopic(Request.resource(topic)).build(),
-                PATIENCE,
-                response -> {
+                MessagingServiceGrpc.getQueryRouteMethod(), request.clientId(""), query.build(), PATIENCE, response -> {
                     switch (response.getStatus().getCode()) {
                         case OK, TOPIC_NOT_FOUND, ILLEGAL_TOPIC -> action.run();
                         default -> request.refuse(response.getStatus());
@@ -152,19 +149,15 @@ public final class Routes {
 
     private void tell(Request request, String topic) {
         boolean quoted = isQuoted(request);
-        encoder.whenFresh(Resource.newBuilder().setName(topic).build(), () -> {
+        encoder.whenFresh(Request.resource(topic), () -> {
             List<Place> places = places(topic);
-            if (places.isEmpty() && topic.equals(CREATE_TOPIC_KEY)) {
-                request.answer(
-                        Result.NO_TOPIC,
-                        RouteEncoder.topicNotFound(topic).getMessage()
-                                + "; no running broker group has topic.autoCreate on, so use 'argosy topic create'");
-            } else if (places.isEmpty()) {
-                request.answer(
-                        Result.NO_TOPIC, RouteEncoder.topicNotFound(topic).getMessage());
-            } else {
+            if (!places.isEmpty()) {
                 request.done(json(places, quoted));
+                return;
             }
+            String hint = "; no running broker group has topic.autoCreate on, so use 'argosy topic create'";
+            String why = RouteEncoder.topicNotFound(topic).getMessage();
+            request.answer(Result.NO_TOPIC, topic.equals(CREATE_TOPIC_KEY) ? why + hint : why);
         });
     }
 
@@ -175,23 +168,21 @@ public final class Routes {
     private List<Place> places(String topic) {
         List<Group> ofReplies = ReplyTopics.groupsOf(topic, source);
         if (!ofReplies.isEmpty()) {
-            return ofReplies.stream()
-                    .map(group -> new Place(group, 1, List.of(), Permission.WRITE))
-                    .toList();
+            return singleQueue(ofReplies.stream(), Permission.WRITE);
         }
         if (topic.startsWith(ResourceNames.RETRY_PREFIX)) {
-            return source.answeringGroups().stream()
-                    .map(group -> new Place(group, 1, List.of(), Permission.READ_WRITE))
-                    .toList();
+            return singleQueue(source.answeringGroups().stream(), Permission.READ_WRITE);
         }
         if (topic.equals(CREATE_TOPIC_KEY)) {
             // This route has no queues, because a producer that gets no route for its own topic would send to these.
-            return source.answeringGroups().stream()
-                    .filter(group -> group.autoCreateQueues().isPresent())
-                    .map(group -> new Place(group, 1, List.of(), Permission.NONE))
-                    .toList();
+            Stream<Group> groups = source.answeringGroups().stream();
+            return singleQueue(groups.filter(group -> group.autoCreateQueues().isPresent()), Permission.NONE);
         }
         return ResourceNames.topicProblem(topic).isPresent() ? List.of() : encoder.places(topic, Caller.JAVA);
+    }
+
+    private static List<Place> singleQueue(Stream<Group> groups, Permission permission) {
+        return groups.map(group -> new Place(group, 1, List.of(), permission)).toList();
     }
 
     private static String json(List<Place> places, boolean quoted) {

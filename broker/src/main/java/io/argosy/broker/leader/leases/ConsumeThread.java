@@ -1,5 +1,6 @@
 package io.argosy.broker.leader.leases;
 
+import io.argosy.wire.grpc.DaemonThreads;
 import java.util.Comparator;
 import java.util.TreeSet;
 import java.util.concurrent.BlockingQueue;
@@ -34,8 +35,7 @@ public final class ConsumeThread implements EventLoop {
     public ConsumeThread(String name, LongSupplier nanoClock, Consumer<Throwable> onFatal) {
         this.nanoClock = nanoClock;
         this.onFatal = onFatal;
-        this.thread = new Thread(this::run, name);
-        thread.setDaemon(true);
+        this.thread = DaemonThreads.named(name).newThread(this::run);
     }
 
     @Override

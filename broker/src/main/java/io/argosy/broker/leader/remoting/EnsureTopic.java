@@ -16,16 +16,10 @@ import io.argosy.wire.name.ResourceNames;
  * Creates a topic under the conditions of a first send, but with the number of queues that
  * the producer asks for. It never changes an existing topic.
  */
-public final class EnsureTopic implements TopicCreator {
+public record EnsureTopic(TopicDoor topics) implements TopicCreator {
 
     /** All topics of a broker group share one queue limit, so only operators can create larger topics. */
     static final int QUEUES_MAX = 64;
-
-    private final TopicDoor topics;
-
-    public EnsureTopic(TopicDoor topics) {
-        this.topics = topics;
-    }
 
     @Override
     public void ensure(CallContext context, String name, int queueCount, Completion<Done> completion) {

@@ -27,31 +27,14 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Optional;
 
-/** Stores messages that remoting consumers failed to process in the dead-letter queue, in the usual format. */
-public final class Letters implements DeadLetterCopies {
-
-    private final TopicUse uses;
-    private final TopicTable topics;
-    private final Proposals proposals;
-    private final WriteGate gate;
-    private final Duration retention;
-    private final InstantSource clock;
-
-    /** @param retention the retention period of a new dead-letter queue */
-    public Letters(
-            TopicUse uses,
-            TopicTable topics,
-            Proposals proposals,
-            WriteGate gate,
-            Duration retention,
-            InstantSource clock) {
-        this.uses = uses;
-        this.topics = topics;
-        this.proposals = proposals;
-        this.gate = gate;
-        this.retention = retention;
-        this.clock = clock;
-    }
+/**
+ * Stores messages that remoting consumers failed to process in the dead-letter queue, in the usual format.
+ *
+ * @param retention the retention period of a new dead-letter queue
+ */
+public record Letters(
+        TopicUse uses, TopicTable topics, Proposals proposals, WriteGate gate, Duration retention, InstantSource clock)
+        implements DeadLetterCopies {
 
     @Override
     public void copy(CallContext context, CopyRequest request, Completion<Done> completion) {

@@ -40,10 +40,9 @@ final class MemberConflicts {
         conflicts.addAll(sameIds(members));
         List<Member> firsts = bySet.values().stream().map(set -> set.get(0)).toList();
         for (int i = 1; i < firsts.size(); i++) {
-            conflicts.add(between(Kind.DISJOINT_SUBSCRIPTIONS, "", firsts.get(0), firsts.get(i))
-                    .setDetail(text(firsts.get(0).subscription()))
-                    .setOtherDetail(text(firsts.get(i).subscription()))
-                    .build());
+            String detail = text(firsts.get(0).subscription());
+            String otherDetail = text(firsts.get(i).subscription());
+            conflicts.add(between(Kind.DISJOINT_SUBSCRIPTIONS, "", firsts.get(0), detail, firsts.get(i), otherDetail));
         }
         return conflicts.stream().limit(CONFLICTS_MAX).toList();
     }
@@ -57,10 +56,7 @@ final class MemberConflicts {
             if (first != null && member.replicaId() != 0 && !first.address().equals(member.address())) {
                 byId.putIfAbsent(
                         member.id(),
-                        between(Kind.SAME_CLIENT_ID, "", first, member)
-                                .setDetail(first.address())
-                                .setOtherDetail(member.address())
-                                .build());
+                        between(Kind.SAME_CLIENT_ID, "", first, first.address(), member, member.address()));
             }
         }
         return List.copyOf(byId.values());
@@ -83,25 +79,23 @@ final class MemberConflicts {
         one.subscription().filters().forEach((topic, filter) -> {
             FilterSummary theirs = other.subscription().filters().get(topic);
             if (theirs == null) {
-                byTopic.putIfAbsent(
-                        topic, between(Kind.DIFFERENT_TOPICS, topic, one, other).build());
+                byTopic.putIfAbsent(topic, between(Kind.DIFFERENT_TOPICS, topic, one, "", other, ""));
             } else if (!theirs.equals(filter)) {
-                byTopic.put(
-                        topic,
-                        between(Kind.DIFFERENT_FILTERS, topic, other, one)
-                                .setDetail(text(theirs))
-                                .setOtherDetail(text(filter))
-                                .build());
+                byTopic.put(topic, between(Kind.DIFFERENT_FILTERS, topic, other, text(theirs), one, text(filter)));
             }
         });
     }
 
-    private static MemberConflict.Builder between(Kind kind, String topic, Member one, Member other) {
+    private static MemberConflict between(
+            Kind kind, String topic, Member one, String detail, Member other, String otherDetail) {
         return MemberConflict.newBuilder()
                 .setKind(kind)
                 .setTopic(topic)
                 .setClientId(one.id())
-                .setOtherClientId(other.id());
+                .setDetail(detail)
+                .setOtherClientId(other.id())
+                .setOtherDetail(otherDetail)
+                .build();
     }
 
     private static String text(FilterSummary filter) {

@@ -133,10 +133,9 @@ public final class Members implements GroupMembers {
             return;
         }
         String user = context.identity().user();
-        boolean joins = !request.member().isEmpty()
-                && Optional.ofNullable(groups.get(name))
-                        .filter(known -> known.places.containsKey(request.connection()))
-                        .isEmpty();
+        Group existing = groups.get(name);
+        boolean joins =
+                !request.member().isEmpty() && (existing == null || !existing.places.containsKey(request.connection()));
         if (waitingSlots.of(user).isFull() || (joins && connectionSlots.of(user).isFull())) {
             completion.reject(new BrokerError(
                     ErrorCode.TOO_MANY_REQUESTS,

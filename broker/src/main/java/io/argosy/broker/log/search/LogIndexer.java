@@ -9,6 +9,7 @@ import io.argosy.raft.RaftNode.NotCommittedException;
 import io.argosy.raft.RaftStatus;
 import io.argosy.raft.storage.Disk;
 import io.argosy.raft.storage.WriteRate;
+import io.argosy.wire.grpc.DaemonThreads;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
@@ -90,8 +91,7 @@ public final class LogIndexer implements AutoCloseable {
         this.messageLog = messageLog;
         this.clock = clock;
         this.files = files;
-        this.thread = new Thread(this::run, "log-indexer");
-        thread.setDaemon(true);
+        this.thread = DaemonThreads.named("log-indexer").newThread(this::run);
         thread.setPriority(Thread.MIN_PRIORITY);
     }
 

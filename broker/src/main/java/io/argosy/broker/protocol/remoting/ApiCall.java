@@ -33,7 +33,7 @@ record ApiCall(Request request, String group, Duration timeout, Consumer<BrokerE
         CallContext context = new CallContext(
                 request.clientId(group),
                 request.user.isEmpty() ? Identity.NONE : new Identity(request.user, ""),
-                request.connection.client().address(),
+                request.address(),
                 Language.name(request.frame.language()),
                 Language.version(request.frame.version()),
                 request.isolatedNamespace(),

@@ -1,21 +1,19 @@
 package io.argosy.broker.protocol.remoting;
 
-import com.google.protobuf.MessageLite;
+import static io.argosy.proto.v1.AdminCode.ADMIN_CODE_ALREADY_EXISTS;
+import static io.argosy.proto.v1.AdminCode.ADMIN_CODE_NOT_FOUND;
+import static io.argosy.proto.v1.AdminCode.ADMIN_CODE_OK;
+
+import com.google.protobuf.Message;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.AdminStatus;
 import io.argosy.proto.v1.AlterTopicRequest;
-import io.argosy.proto.v1.AlterTopicResponse;
 import io.argosy.proto.v1.ConfigureGroupRequest;
-import io.argosy.proto.v1.ConfigureGroupResponse;
 import io.argosy.proto.v1.CreateTopicRequest;
-import io.argosy.proto.v1.CreateTopicResponse;
 import io.argosy.proto.v1.DeleteGroupRequest;
-import io.argosy.proto.v1.DeleteGroupResponse;
 import io.argosy.proto.v1.DeleteTopicRequest;
-import io.argosy.proto.v1.DeleteTopicResponse;
 import io.argosy.proto.v1.SeekGroupRequest;
-import io.argosy.proto.v1.SeekGroupResponse;
 import io.argosy.proto.v1.SoughtQueue;
 import io.argosy.proto.v1.TopicPermission;
 import io.argosy.proto.v1.TopicType;
@@ -32,28 +30,20 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.Function;
 
 /**
  * Handles the requests of {@code mqadmin} and the dashboard that change topics, consumer groups and offsets. It calls
  * the admin service, which checks the user's permissions.
+ *
+ * @param leads whether this replica is the leader; tools send some requests to all replicas
  */
-final class Changes {
+record Changes(Tools tools, BooleanSupplier leads) {
 
     /** The duration of a pause that should not end by itself. */
     private static final long ENDLESS_MILLIS = Duration.ofDays(3650).toMillis();
 
     /** The default number of retries in RocketMQ's clients and tools. */
     private static final int RETRIES = 16;
-
-    private final Tools tools;
-    private final BooleanSupplier leads;
-
-    /** @param leads whether this replica is the leader; tools send some requests to all replicas */
-    Changes(Tools tools, BooleanSupplier leads) {
-        this.tools = tools;
-        this.leads = leads;
-    }
 
     // ---- topics ----
 
@@ -63,43 +53,27 @@ final class Changes {
         int queues = queueCount(request);
         TopicPermission permission = permission((int) request.numberOr("perm", 6));
         TopicType type = type(request.textOr("attributes", ""));
-        change(
-                request,
-                AdminGrpc.getCreateTopicMethod(),
-                CreateTopicRequest.newBuilder()
-                        .setName(name)
-                        .setQueueCount(queues)
-                        .setType(type)
-                        .build(),
-                CreateTopicResponse::getStatus,
-                AdminCode.ADMIN_CODE_ALREADY_EXISTS,
-                created -> {
-                    boolean isNew = created.getStatus().getCode() == AdminCode.ADMIN_CODE_OK;
-                    if (isNew && permission == TopicPermission.TOPIC_PERMISSION_READ_WRITE) {
-                        request.done(Map.of());
-                        return;
-                    }
-                    change(
-                            request,
-                            AdminGrpc.getAlterTopicMethod(),
-                            AlterTopicRequest.newBuilder()
-                                    .setName(name)
-                                    .setQueueCount(isNew ? 0 : queues)
-                                    .setPermission(permission)
-                                    .setType(type)
-                                    .build(),
-                            AlterTopicResponse::getStatus,
-                            AdminCode.ADMIN_CODE_OK,
-                            altered -> request.done(Map.of()));
-                });
+        var create = CreateTopicRequest.newBuilder()
+                .setName(name)
+                .setQueueCount(queues)
+                .setType(type);
+        change(request, AdminGrpc.getCreateTopicMethod(), create.build(), ADMIN_CODE_ALREADY_EXISTS, created -> {
+            boolean isNew = created.getStatus().getCode() == ADMIN_CODE_OK;
+            if (isNew && permission == TopicPermission.TOPIC_PERMISSION_READ_WRITE) {
+                request.done();
+                return;
+            }
+            var alter = AlterTopicRequest.newBuilder().setName(name).setType(type);
+            alter.setQueueCount(isNew ? 0 : queues).setPermission(permission);
+            change(request, AdminGrpc.getAlterTopicMethod(), alter.build(), ADMIN_CODE_OK, altered -> request.done());
+        });
     }
 
     private static int queueCount(Request request) {
         long read = request.numberOr("readQueueNums", 0);
         long write = request.numberOr("writeQueueNums", 0);
         if (read != write) {
-            throw new Result.Refused(
-                    Result.ILLEGAL,
+            throw Result.illegal(
                     "the read queue count (" + read + ") and the write queue count (" + write + ") must be equal:"
                             + " pass the same number to -r and -w. Queues cannot be removed. To use fewer, move"
                             + " producers to a new topic; to stop all writes, use -p 4");
@@ -137,13 +111,9 @@ final class Changes {
         boolean mayBeMissing = GoClient.sent(request.frame)
                 || name.startsWith(ResourceNames.RETRY_PREFIX)
                 || name.startsWith(ResourceNames.DEAD_LETTER_PREFIX);
-        change(
-                request,
-                AdminGrpc.getDeleteTopicMethod(),
-                DeleteTopicRequest.newBuilder().setName(name).build(),
-                DeleteTopicResponse::getStatus,
-                mayBeMissing ? AdminCode.ADMIN_CODE_NOT_FOUND : AdminCode.ADMIN_CODE_OK,
-                deleted -> request.done(Map.of()));
+        var delete = DeleteTopicRequest.newBuilder().setName(name).build();
+        AdminCode also = mayBeMissing ? ADMIN_CODE_NOT_FOUND : ADMIN_CODE_OK;
+        change(request, AdminGrpc.getDeleteTopicMethod(), delete, also, deleted -> request.done());
     }
 
     // ---- consumer groups ----
@@ -153,8 +123,7 @@ final class Changes {
         Json settings = request.body();
         int retries = (int) settings.number("retryMaxTimes");
         if (settings.text("retryQueueNums").isPresent() && settings.number("retryQueueNums") < 1) {
-            throw new Result.Refused(
-                    Result.ILLEGAL,
+            throw Result.illegal(
                     "retryQueueNums must be at least 1: to disable retries, set retryMaxTimes to 0 (-r 0)");
         }
         boolean isPaused = !settings.flag("consumeEnable");
@@ -164,28 +133,14 @@ final class Changes {
                 .setPauseMillis(isPaused ? ENDLESS_MILLIS : 0)
                 .setPauseReason(isPaused ? "mqadmin updateSubGroup" : "");
         GroupRetryPolicies.delays(settings.object("groupRetryPolicy")).ifPresent(group::setDelays);
-        configure(request, group.setCreate(true), AdminCode.ADMIN_CODE_ALREADY_EXISTS, created -> {
-            if (created.getStatus().getCode() == AdminCode.ADMIN_CODE_OK) {
-                request.done(Map.of());
+        var method = AdminGrpc.getConfigureGroupMethod();
+        change(request, method, group.setCreate(true).build(), ADMIN_CODE_ALREADY_EXISTS, created -> {
+            if (created.getStatus().getCode() == ADMIN_CODE_OK) {
+                request.done();
             } else {
-                configure(
-                        request, group.setCreate(false), AdminCode.ADMIN_CODE_OK, configured -> request.done(Map.of()));
+                change(request, method, group.setCreate(false).build(), ADMIN_CODE_OK, configured -> request.done());
             }
         });
-    }
-
-    private static void configure(
-            Request request,
-            ConfigureGroupRequest.Builder group,
-            AdminCode also,
-            Consumer<ConfigureGroupResponse> done) {
-        change(
-                request,
-                AdminGrpc.getConfigureGroupMethod(),
-                group.build(),
-                ConfigureGroupResponse::getStatus,
-                also,
-                done);
     }
 
     /**
@@ -193,15 +148,8 @@ final class Changes {
      * broker name of the broker group.
      */
     void deleteGroup(Request request) {
-        change(
-                request,
-                AdminGrpc.getDeleteGroupMethod(),
-                DeleteGroupRequest.newBuilder()
-                        .setName(request.text("groupName"))
-                        .build(),
-                DeleteGroupResponse::getStatus,
-                AdminCode.ADMIN_CODE_NOT_FOUND,
-                deleted -> request.done(Map.of()));
+        var delete = DeleteGroupRequest.newBuilder().setName(request.text("groupName"));
+        change(request, AdminGrpc.getDeleteGroupMethod(), delete.build(), ADMIN_CODE_NOT_FOUND, gone -> request.done());
     }
 
     /**
@@ -251,21 +199,14 @@ final class Changes {
         if (next == queues.size()) {
             sought(request, queues);
         } else {
-            seek(
-                    request,
-                    seek.setQueueId(queues.get(next).getQueueId()),
-                    sought -> seekOneByOne(request, seek, queues, next + 1));
+            seek.setQueueId(queues.get(next).getQueueId());
+            seek(request, seek, sought -> seekOneByOne(request, seek, queues, next + 1));
         }
     }
 
     private void seek(Request request, SeekGroupRequest.Builder seek, Consumer<List<SoughtQueue>> answer) {
-        change(
-                request,
-                AdminGrpc.getSeekGroupMethod(),
-                seek.build(),
-                SeekGroupResponse::getStatus,
-                AdminCode.ADMIN_CODE_OK,
-                sought -> answer.accept(sought.getQueuesList()));
+        var method = AdminGrpc.getSeekGroupMethod();
+        change(request, method, seek.build(), ADMIN_CODE_OK, sought -> answer.accept(sought.getQueuesList()));
     }
 
     private void sought(Request request, List<SoughtQueue> queues) {
@@ -282,16 +223,14 @@ final class Changes {
      *
      * @param also a further code that counts as success
      */
-    private static <Q extends MessageLite, A> void change(
-            Request request,
-            MethodDescriptor<Q, A> method,
-            Q question,
-            Function<A, AdminStatus> status,
-            AdminCode also,
-            Consumer<A> done) {
+    private static <Q extends Message, A extends Message> void change(
+            Request request, MethodDescriptor<Q, A> method, Q question, AdminCode also, Consumer<A> done) {
+
         Tools.ask(request, method, question, answer -> {
-            AdminStatus how = status.apply(answer);
-            if (how.getCode() == AdminCode.ADMIN_CODE_OK || how.getCode() == also) {
+            // Every response of the admin service has this field.
+            var how =
+                    (AdminStatus) answer.getField(answer.getDescriptorForType().findFieldByName("status"));
+            if (how.getCode() == ADMIN_CODE_OK || how.getCode() == also) {
                 request.next(() -> done.accept(answer));
             } else {
                 request.answer(

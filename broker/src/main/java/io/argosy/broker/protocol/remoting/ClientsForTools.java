@@ -17,6 +17,8 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -25,21 +27,7 @@ import java.util.stream.Collectors;
  * Handles the requests of {@code mqadmin} and the dashboard about connected clients. A request for one consumer is
  * forwarded to that consumer, which has a connection to each replica.
  */
-final class ClientsForTools {
-
-    private final ConnectedClients clients;
-    private final Tools tools;
-    private final Searches searches;
-    private final ClassicKeys keys;
-    private final RequestAudit audit;
-
-    ClientsForTools(ConnectedClients clients, Tools tools, Searches searches, ClassicKeys keys) {
-        this.clients = clients;
-        this.tools = tools;
-        this.searches = searches;
-        this.keys = keys;
-        this.audit = new RequestAudit(keys.audit());
-    }
+record ClientsForTools(ConnectedClients clients, Tools tools, Searches searches, ClassicKeys keys, RequestAudit audit) {
 
     // ---- lists ----
 
@@ -50,18 +38,13 @@ final class ClientsForTools {
                 request.answer(Result.NOT_ONLINE, "no consumer of the group " + group + " is connected");
                 return;
             }
-            Tools.describeGroup(
-                    request,
-                    group,
-                    described -> request.done("{" + connections(living)
-                            + ',' + ConsumerModes.json(described.getRemotingMode()) + ",\"subscriptionTable\":{"
-                            + living.stream()
-                                    .flatMap(client -> client.getTopicsList().stream())
-                                    .distinct()
-                                    .sorted()
-                                    .map(topic -> subscription(topic, described.getFiltersList()))
-                                    .collect(Collectors.joining(","))
-                            + "}}"));
+            Set<String> topics = new TreeSet<>();
+            living.forEach(client -> topics.addAll(client.getTopicsList()));
+            Tools.describeGroup(request, group, described -> {
+                String subscriptions = Json.join(topics, topic -> subscription(topic, described.getFiltersList()));
+                request.done("{" + connections(living) + ',' + ConsumerModes.json(described.getRemotingMode())
+                        + ",\"subscriptionTable\":{" + subscriptions + "}}");
+            });
         });
     }
 
@@ -109,28 +92,17 @@ final class ClientsForTools {
      */
     private static void list(
             Request request, String group, Predicate<ClientInfo> wanted, Consumer<List<ClientInfo>> answer) {
-        list(request, ListClientsRequest.newBuilder().setGroup(group), wanted, new ArrayList<>(), answer);
-    }
-
-    private static void list(
-            Request request,
-            ListClientsRequest.Builder question,
-            Predicate<ClientInfo> wanted,
-            List<ClientInfo> found,
-            Consumer<List<ClientInfo>> answer) {
-        Tools.ask(request, AdminGrpc.getListClientsMethod(), question.build(), page -> {
+        var query = ListClientsRequest.newBuilder().setGroup(group);
+        List<ClientInfo> found = new ArrayList<>();
+        Tools.askPages(request, AdminGrpc.getListClientsMethod(), query::build, () -> answer.accept(found), page -> {
             if (page.getStatus().getCode() != AdminCode.ADMIN_CODE_OK) {
                 throw new Result.Refused(Result.ERROR, page.getStatus().getMessage());
             }
             page.getClientsList().stream()
                     .filter(client -> client.getLeftMillis() == 0 && wanted.test(client))
                     .forEach(found::add);
-            if (page.getMore()) {
-                question.setAfter(page.getClients(page.getClientsCount() - 1).getClientId());
-                list(request, question, wanted, found, answer);
-            } else {
-                answer.accept(found);
-            }
+            page.getClientsList().forEach(client -> query.setAfter(client.getClientId()));
+            return page.getMore();
         });
     }
 
@@ -148,24 +120,19 @@ final class ClientsForTools {
         if (threads) {
             checkManages(request, "dump consumer threads");
         }
-        find(
-                request,
-                member -> passOn(
-                        request,
-                        member,
-                        Map.of(
-                                "consumerGroup", member.group,
-                                "clientId", request.text("clientId"),
-                                "jstackEnable", Boolean.toString(threads)),
-                        ByteString.EMPTY));
+        find(request, member -> {
+            String id = request.text("clientId");
+            var fields = Map.of("consumerGroup", member.group, "clientId", id, "jstackEnable", String.valueOf(threads));
+            passOn(request, member, fields, ByteString.EMPTY);
+        });
     }
 
     /** Delivers a stored message to a consumer's listener again, without changing the group's offsets. */
     void deliver(Request request) {
         checkManages(request, "redeliver messages");
         String id = request.text("msgId");
-        OffsetIds.Location location = searches.locate(request, id)
-                .orElseThrow(() -> new Result.Refused(Result.ILLEGAL, "no message has the offset id " + id));
+        OffsetIds.Location location =
+                searches.locate(request, id).orElseThrow(() -> Result.illegal("no message has the offset id " + id));
         String topic = location.topic();
         find(request, member -> {
             String user = member.sessions.user();
@@ -180,11 +147,8 @@ final class ClientsForTools {
                     request.answer(Result.NOT_FOUND, "no such message is stored");
                 } else {
                     audit.redelivered(request, request.full(topic), request.text("consumerGroup"));
-                    passOn(
-                            request,
-                            member,
-                            Map.of("consumerGroup", member.group, "brokerName", tools.brokerName()),
-                            searches.encode(request, topic, found.get(0)));
+                    var fields = Map.of("consumerGroup", member.group, "brokerName", tools.brokerName());
+                    passOn(request, member, fields, searches.encode(request, topic, found.get(0)));
                 }
             });
         });
@@ -193,11 +157,8 @@ final class ClientsForTools {
     private void checkManages(Request request, String action) {
         String group = request.text("consumerGroup");
         if (!keys.mayManage(request.user, group)) {
-            throw audit.denied(
-                    request,
-                    action,
-                    "group:" + group,
-                    "user '" + request.user + "' lacks the permission to manage group:" + group);
+            String why = "user '" + request.user + "' lacks the permission to manage group:" + group;
+            throw audit.denied(request, action, "group:" + group, why);
         }
     }
 
@@ -207,18 +168,13 @@ final class ClientsForTools {
         String id = request.text("clientId");
         List<String> ids = List.of(id, Sessions.clientId(id, group));
         if (group.isEmpty()) {
-            throw new Result.Refused(Result.ILLEGAL, "the field consumerGroup is empty");
+            throw Result.illegal("the field consumerGroup is empty");
         }
-        list(
-                request,
-                group,
-                client -> ids.contains(client.getClientId()),
-                living -> answer.accept(living.stream()
-                        .flatMap(client -> member(client).stream())
-                        .findFirst()
-                        .orElseThrow(() -> new Result.Refused(
-                                Result.NOT_ONLINE,
-                                "no remoting consumer " + id + " of the group " + group + " is connected here"))));
+        list(request, group, client -> ids.contains(client.getClientId()), living -> {
+            String why = "no remoting consumer " + id + " of the group " + group + " is connected here";
+            var members = living.stream().flatMap(client -> member(client).stream());
+            answer.accept(members.findFirst().orElseThrow(() -> new Result.Refused(Result.NOT_ONLINE, why)));
+        });
     }
 
     private Optional<Member> member(ClientInfo client) {

@@ -23,7 +23,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
+import java.util.function.ToLongFunction;
 
 /**
  * Handles the requests of {@code mqadmin} and the dashboard for the statistics of a replica, topic or consumer group.
@@ -71,21 +71,10 @@ final class Figures {
                 replica(request, state, 0, 0);
                 return;
             }
-            Tools.listTopics(
-                    request,
-                    true,
-                    topics -> Tools.listGroups(
-                            request,
-                            true,
-                            groups -> replica(
-                                    request,
-                                    state,
-                                    topics.getFiguresList().stream()
-                                            .mapToLong(TopicFigures::getWritten)
-                                            .sum(),
-                                    groups.getFiguresList().stream()
-                                            .mapToLong(GroupFigures::getDone)
-                                            .sum())));
+            Tools.listAll(request, true, (topics, groups) -> {
+                long written = sum(topics.getFiguresList(), TopicFigures::getWritten);
+                replica(request, state, written, sum(groups.getFiguresList(), GroupFigures::getDone));
+            });
         });
     }
 
@@ -95,13 +84,8 @@ final class Figures {
         table.put("role", state.getRole());
         // The totals are kept per user, because they include only the topics and groups that the user may see.
         traffic(table, look("in " + request.user, written), "msgPutTotal", "putTps");
-        traffic(
-                table,
-                look("out " + request.user, done),
-                "msgGetTotal",
-                "getTotalTps",
-                "getTransferredTps",
-                "getTransferedTps");
+        Rates.Count consumed = look("out " + request.user, done);
+        traffic(table, consumed, "msgGetTotal", "getTotalTps", "getTransferredTps", "getTransferedTps");
         // Tools require these entries, although Argosy has no such queues and no such lock.
         for (String number : List.of(
                 "sendThreadPoolQueueSize",
@@ -114,9 +98,8 @@ final class Figures {
         table.put("earliestMessageTimeStamp", "");
         double used = state.getDiskBytes() == 0 ? 0 : 1 - (double) state.getDiskFreeBytes() / state.getDiskBytes();
         table.put("commitLogDiskRatio", String.format(Locale.ROOT, "%.4f", used));
-        request.done(table.entrySet().stream()
-                .map(entry -> Json.quoted(entry.getKey()) + ':' + Json.quoted(entry.getValue()))
-                .collect(Collectors.joining(",", "{\"table\":{", "}}")));
+        String entries = Json.join(table.entrySet(), e -> Json.quoted(e.getKey()) + ':' + Json.quoted(e.getValue()));
+        request.done("{\"table\":{" + entries + "}}");
     }
 
     private void traffic(Map<String, String> table, Rates.Count count, String total, String... rateNames) {
@@ -146,16 +129,9 @@ final class Figures {
         int at = key.indexOf('@');
         String kind = request.text("statsName");
         if (kind.equals("TOPIC_PUT_NUMS")) {
-            Tools.describeTopic(
-                    request,
-                    key,
-                    topic -> rate(
-                            request,
-                            look(
-                                    "topic " + key,
-                                    topic.getQueuesList().stream()
-                                            .mapToLong(QueueInfo::getMaxOffset)
-                                            .sum())));
+            Tools.describeTopic(request, key, topic -> {
+                rate(request, look("topic " + key, sum(topic.getQueuesList(), QueueInfo::getMaxOffset)));
+            });
         } else if (kind.equals("GROUP_GET_NUMS") && at > 0) {
             String topic = key.substring(0, at);
             String group = key.substring(at + 1);
@@ -184,13 +160,10 @@ final class Figures {
     void progress(Request request) {
         String group = request.text("consumerGroup");
         String topic = request.textOr("topic", "");
-        queues(
-                request,
-                group,
-                topic,
-                queues -> request.done("{\"consumeTps\":"
-                        + decimal(done(group, topic, queues).perSecond()) + ",\"offsetTable\":{"
-                        + queues.stream().map(this::progress).collect(Collectors.joining(",")) + "}}"));
+        queues(request, group, topic, queues -> {
+            String rate = decimal(done(group, topic, queues).perSecond());
+            request.done("{\"consumeTps\":" + rate + ",\"offsetTable\":{" + Json.join(queues, this::progress) + "}}");
+        });
     }
 
     private String progress(GroupQueueInfo queue) {
@@ -213,13 +186,15 @@ final class Figures {
 
     private Rates.Count done(String group, String topic, List<GroupQueueInfo> queues) {
         // Unknown names share one entry, so that they cannot evict the entries of existing groups.
-        return look(
-                queues.isEmpty() ? "" : "group " + group + ' ' + topic,
-                queues.stream().mapToLong(Figures::done).sum());
+        return look(queues.isEmpty() ? "" : "group " + group + ' ' + topic, sum(queues, Figures::done));
     }
 
     private static long done(GroupQueueInfo queue) {
         return queue.getMaxOffset() - queue.getLag();
+    }
+
+    private static <T> long sum(List<T> items, ToLongFunction<T> value) {
+        return items.stream().mapToLong(value).sum();
     }
 
     private static String decimal(double number) {

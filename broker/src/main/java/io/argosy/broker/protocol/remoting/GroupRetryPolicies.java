@@ -27,7 +27,7 @@ final class GroupRetryPolicies {
         if (policy.members().get("next") instanceof List<?> values) {
             for (Object value : values) {
                 if (!(value instanceof Number millis)) {
-                    throw new Result.Refused(Result.ILLEGAL, "each retry delay must be a number of milliseconds");
+                    throw Result.illegal("each retry delay must be a number of milliseconds");
                 }
                 delays.addMillis(millis.longValue());
             }
@@ -40,9 +40,7 @@ final class GroupRetryPolicies {
         long maxMillis = policy.number("max");
         long multiplier = policy.number("multiplier");
         if (initialMillis < 1 || maxMillis < 1 || multiplier < 1) {
-            throw new Result.Refused(
-                    Result.ILLEGAL,
-                    "an exponential retry policy needs positive values for initial, max and multiplier");
+            throw Result.illegal("an exponential retry policy needs positive values for initial, max and multiplier");
         }
         Delays.Builder delays = Delays.newBuilder();
         for (int retry = 0; retry < DELAYS_MAX; retry++) {

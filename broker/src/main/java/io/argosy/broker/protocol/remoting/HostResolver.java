@@ -1,5 +1,6 @@
 package io.argosy.broker.protocol.remoting;
 
+import io.argosy.wire.grpc.DaemonThreads;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.List;
@@ -11,9 +12,7 @@ public interface HostResolver {
 
     /** The resolver of the operating system, on a new thread for each lookup: callers must cache the result. */
     HostResolver SYSTEM = host -> CompletableFuture.supplyAsync(() -> lookUp(host), task -> {
-        Thread thread = new Thread(task, "host-resolver");
-        thread.setDaemon(true);
-        thread.start();
+        DaemonThreads.named("host-resolver").newThread(task).start();
     });
 
     /** The addresses of the host; none if the name is unknown. */

@@ -31,7 +31,7 @@ import java.util.regex.Pattern;
  * The third layout is for numbers that do not fit the first, and is that of earlier versions. It sets bit 62 only for a
  * retry topic, where clients know only queue 0, so the layouts do not overlap. Any thread.
  */
-final class OffsetIds {
+record OffsetIds(TopicNumbers topics, StoreHost storeHost) {
 
     private static final Pattern TEXT = Pattern.compile("\\p{XDigit}{32}|\\p{XDigit}{56}");
     private static final int POSITION_DIGITS = 16;
@@ -67,14 +67,6 @@ final class OffsetIds {
      * @param topic as the client calls it
      */
     record Location(String topic, Place place) {}
-
-    private final TopicNumbers topics;
-    private final StoreHost storeHost;
-
-    OffsetIds(TopicNumbers topics, StoreHost storeHost) {
-        this.topics = topics;
-        this.storeHost = storeHost;
-    }
 
     // ---- creating ----
 
@@ -173,14 +165,12 @@ final class OffsetIds {
             return Optional.empty();
         }
         String namespace = request.isolatedNamespace();
+        int queueId = (int) (position >>> OFFSET_BITS) & ((1 << QUEUE_BITS) - 1);
+        long offset = position & ((1L << OFFSET_BITS) - 1);
         return topics.topicOf((int) topicNumber)
                 .filter(full -> request.full(full).equals(full)) // Not a topic outside the client's namespace.
                 .map(full -> new Location(
-                        Namespaces.strip(namespace, full),
-                        new Place(
-                                StoredForm.isRetry(full),
-                                (int) (position >>> OFFSET_BITS) & ((1 << QUEUE_BITS) - 1),
-                                position & ((1L << OFFSET_BITS) - 1))));
+                        Namespaces.strip(namespace, full), new Place(StoredForm.isRetry(full), queueId, offset)));
     }
 
     /**

@@ -98,21 +98,15 @@ final class Pulling {
         Sessions.of(request).pulled(request, group, topic, queueId);
         if ((flag & COMMITS) != 0 && request.numberOr("commitOffset", -1) > 0) {
             Request commit = request.apart(why -> log.debug("an offset was not stored group={} reason={}", group, why));
-            update(commit, group, topic, queueId, request.number("commitOffset"), () -> {});
+            update(commit, groupQueue(request), request.number("commitOffset"), () -> {});
         }
         if (offset < 0) {
-            offset(
-                    request.apart(why -> request.answer(Result.ERROR, why)),
-                    group,
-                    topic,
-                    queueId,
-                    stored -> answer(request, Result.MOVED, topic, queueId, Math.max(0, stored), ByteString.EMPTY));
+            Request lookup = request.apart(why -> request.answer(Result.ERROR, why));
+            offset(lookup, groupQueue(request), stored -> answer(request, Result.MOVED, Math.max(0, stored)));
             return;
         }
         if (needsHeartbeat(request)) {
-            request.connection.later(
-                    REDIRECT_NANOS,
-                    () -> answer(request, Result.NOTHING_YET, topic, queueId, offset, ByteString.EMPTY));
+            request.connection.later(REDIRECT_NANOS, () -> answer(request, Result.NOTHING_YET, offset));
             return;
         }
         int count = (int) Math.max(1, request.numberOr("maxMsgNums", 32));
@@ -120,12 +114,11 @@ final class Pulling {
         Duration wait = Duration.ofMillis(waitMillis);
         PullRequest pull = new PullRequest(
                 group, new QueueName(topic, queueId), offset, filter, count, wait, PullMode.REMOTING_CONSUMER);
-        request.whenWritten(request.connection.onLeaving(
-                () -> answer(request, Result.NOTHING_YET, topic, queueId, offset, ByteString.EMPTY)));
+        request.whenWritten(request.connection.onLeaving(() -> answer(request, Result.NOTHING_YET, offset)));
         if (request.isAnswered()) {
             return;
         }
-        read(request, pull, wait.plusSeconds(10), result -> pulled(request, topic, queueId, offset, result));
+        read(request, pull, wait.plusSeconds(10), result -> pulled(request, topic, offset, result));
     }
 
     /** Pulls messages. A rejection becomes a result with an error. */
@@ -176,7 +169,7 @@ final class Pulling {
         return known.filter(current -> outdated.isEmpty()).orElse(MessageSelector.ALL);
     }
 
-    private void pulled(Request request, String topic, int queueId, long asked, PullResult result) {
+    private void pulled(Request request, String topic, long asked, PullResult result) {
         long next = result.nextOffset();
         List<ByteString> messages = new ArrayList<>();
         OpenBodies bodies = new OpenBodies(request);
@@ -193,25 +186,17 @@ final class Pulling {
             return;
         }
         if (result.error().isEmpty()) {
-            answer(request, Result.DONE, topic, queueId, next, ByteString.copyFrom(messages));
+            answer(request, Result.DONE, next, ByteString.copyFrom(messages));
             return;
         }
         BrokerError error = result.error().get();
         switch (error.code()) {
-            case MESSAGE_NOT_FOUND ->
-                answer(
-                        request,
-                        next > asked ? Result.FILTERED : Result.NOTHING_YET,
-                        topic,
-                        queueId,
-                        next,
-                        ByteString.EMPTY);
-            case OFFSET_NOT_FOUND -> outOfRange(request, topic, queueId, next);
+            case MESSAGE_NOT_FOUND -> answer(request, next > asked ? Result.FILTERED : Result.NOTHING_YET, next);
+            case OFFSET_NOT_FOUND -> outOfRange(request, next);
             case TOPIC_NOT_FOUND -> {
                 if (mayAppear(request, topic)) {
-                    request.connection.later(
-                            StoredForm.isRetry(topic) ? NO_RETRIES_NANOS : ABSENT_NANOS,
-                            () -> answer(request, Result.NOTHING_YET, topic, queueId, asked, ByteString.EMPTY));
+                    long delayNanos = StoredForm.isRetry(topic) ? NO_RETRIES_NANOS : ABSENT_NANOS;
+                    request.connection.later(delayNanos, () -> answer(request, Result.NOTHING_YET, asked));
                 } else {
                     ApiCall.reject(request, error);
                 }
@@ -225,19 +210,13 @@ final class Pulling {
      * at the end. It follows {@link Result#FILTERED} in either direction. An offset beyond the end comes from a deleted
      * topic of the same name, so all retained messages are new to the consumer.
      */
-    private void outOfRange(Request request, String topic, int queueId, long nearest) {
+    private void outOfRange(Request request, long nearest) {
         if (Sessions.of(request).isBroadcast(request.text("consumerGroup"))) {
-            long first = ends.of(request.full(topic), queueId).min();
+            long first = ends(request).min();
             boolean trimmed = nearest > request.number("queueOffset");
-            answer(
-                    request,
-                    Result.FILTERED,
-                    topic,
-                    queueId,
-                    trimmed ? nearest : Math.min(nearest, first),
-                    ByteString.EMPTY);
+            answer(request, Result.FILTERED, trimmed ? nearest : Math.min(nearest, first));
         } else {
-            answer(request, Result.MOVED, topic, queueId, nearest, ByteString.EMPTY);
+            answer(request, Result.MOVED, nearest);
         }
     }
 
@@ -250,13 +229,29 @@ final class Pulling {
                                 .anyMatch(group -> group.autoCreateQueues().isPresent()));
     }
 
-    private void answer(Request request, int code, String topic, int queueId, long next, ByteString messages) {
-        QueueEnds.Ends now = ends.of(request.full(topic), queueId);
+    private static QueueName queue(Request request) {
+        return new QueueName(request.text("topic"), (int) request.number("queueId"));
+    }
+
+    private static GroupQueue groupQueue(Request request) {
+        return new GroupQueue(request.text("consumerGroup"), queue(request), true);
+    }
+
+    private QueueEnds.Ends ends(Request request) {
+        return ends.of(request.full(request.text("topic")), (int) request.number("queueId"));
+    }
+
+    private void answer(Request request, int code, long next) {
+        answer(request, code, next, ByteString.EMPTY);
+    }
+
+    private void answer(Request request, int code, long next, ByteString messages) {
+        QueueEnds.Ends now = ends(request);
         Map<String, String> fields = new HashMap<>();
         fields.put("nextBeginOffset", Long.toString(next));
         fields.put("minOffset", Long.toString(now.min()));
         fields.put("maxOffset", Long.toString(Math.max(next, now.max())));
-        fields.put("suggestWhichBrokerId", Integer.toString(turn(request, queueId)));
+        fields.put("suggestWhichBrokerId", Integer.toString(turn(request, (int) request.number("queueId"))));
         request.answer(code, code == Result.DONE ? "" : "no message", fields, messages);
     }
 
@@ -289,13 +284,11 @@ final class Pulling {
     }
 
     private void readCommitted(Request request) {
-        String topic = request.text("topic");
-        int queueId = (int) request.number("queueId");
-        offset(request, request.text("consumerGroup"), topic, queueId, stored -> {
+        offset(request, groupQueue(request), stored -> {
             if (stored >= 0) {
                 request.done(Map.of("offset", Long.toString(stored)));
             } else {
-                first(request, topic, queueId, "false".equals(request.textOr("setZeroIfNotFound", "")));
+                first(request, "false".equals(request.textOr("setZeroIfNotFound", "")));
             }
         });
     }
@@ -304,8 +297,8 @@ final class Pulling {
      * Responds for a group without an offset. It starts at 0 if the queue still has its first message, because the
      * consumer may have started together with the producer.
      */
-    private void first(Request request, String topic, int queueId, boolean neverZero) {
-        query(request, topic, queueId, Position.BEGINNING, 0, first -> {
+    private void first(Request request, boolean neverZero) {
+        query(request, Position.BEGINNING, 0, first -> {
             if (first == 0 && !neverZero) {
                 request.done(Map.of("offset", "0"));
             } else {
@@ -319,7 +312,7 @@ final class Pulling {
      *
      * @param answer receives the offset, or -1 if there is none
      */
-    private void offset(Request request, String group, String topic, int queueId, LongConsumer answer) {
+    private void offset(Request request, GroupQueue queue, LongConsumer answer) {
         Consumer<BrokerError> onError = error -> {
             switch (error.code()) {
                 case OFFSET_NOT_FOUND -> answer.accept(-1);
@@ -327,22 +320,17 @@ final class Pulling {
                 default -> request.fail(error.text());
             }
         };
-        GroupQueue queue = new GroupQueue(group, new QueueName(topic, queueId), true);
-        new ApiCall(request, group, OFFSET_QUERY_TIMEOUT, onError).invoke(BrokerApi::committed, queue, answer::accept);
+
+        new ApiCall(request, queue.group(), OFFSET_QUERY_TIMEOUT, onError)
+                .invoke(BrokerApi::committed, queue, answer::accept);
     }
 
     void update(Request request) {
         pendingCommits.add(request);
-        update(
-                request,
-                request.text("consumerGroup"),
-                request.text("topic"),
-                (int) request.number("queueId"),
-                request.number("commitOffset"),
-                () -> request.done(Map.of()));
+        update(request, groupQueue(request), request.number("commitOffset"), request::done);
     }
 
-    private static void update(Request request, String group, String topic, int queueId, long offset, Runnable done) {
+    private static void update(Request request, GroupQueue queue, long offset, Runnable done) {
         Consumer<BrokerError> onError = error -> {
             // Consumers commit in the retry topic of their group before anything has failed.
             if (error.code() == ErrorCode.TOPIC_NOT_FOUND) {
@@ -351,9 +339,9 @@ final class Pulling {
                 ApiCall.reject(request, error);
             }
         };
-        GroupQueue queue = new GroupQueue(group, new QueueName(topic, queueId), true);
+
         ApiCall.Method<Long, Done> commit = (api, context, next, stored) -> api.commit(context, queue, next, stored);
-        new ApiCall(request, group, PATIENCE, onError).invoke(commit, offset, stored -> done.run());
+        new ApiCall(request, queue.group(), PATIENCE, onError).invoke(commit, offset, stored -> done.run());
     }
 
     void byTime(Request request) {
@@ -371,19 +359,12 @@ final class Pulling {
     }
 
     private static void place(Request request, Position policy, long millis) {
-        query(
-                request,
-                request.text("topic"),
-                (int) request.number("queueId"),
-                policy,
-                millis,
-                offset -> request.done(Map.of("offset", Long.toString(offset))));
+        query(request, policy, millis, offset -> request.done(Map.of("offset", Long.toString(offset))));
     }
 
-    private static void query(
-            Request request, String topic, int queueId, Position policy, long millis, LongConsumer answer) {
+    private static void query(Request request, Position policy, long millis, LongConsumer answer) {
         OptionalLong time = policy == Position.TIMESTAMP ? OptionalLong.of(millis) : OptionalLong.empty();
-        OffsetQuery query = new OffsetQuery(new QueueName(topic, queueId), policy, time);
+        OffsetQuery query = new OffsetQuery(queue(request), policy, time);
         Consumer<BrokerError> onError = error -> {
             if (error.code() == ErrorCode.TOPIC_NOT_FOUND) {
                 answer.accept(0);
@@ -406,23 +387,17 @@ final class Pulling {
                     .orElse(-1L);
             request.done(Map.of("timestamp", Long.toString(millis)));
         };
-        query(
-                request,
-                topic,
-                queueId,
-                Position.BEGINNING,
-                0,
-                first -> one(request, group, topic, new Place(false, queueId, first), respond));
+        query(request, Position.BEGINNING, 0, first -> {
+            one(request, group, topic, new Place(false, queueId, first), respond);
+        });
     }
 
     /** Reads one message. */
     static void one(Request request, String group, String topic, Place place, Consumer<Optional<Message>> answer) {
         PullRequest pull = lookup(group, new QueueName(topic, place.queueId()), place.offset(), MessageSelector.ALL);
-        read(
-                request,
-                pull,
-                PATIENCE,
-                result -> answer.accept(result.messages().stream().findFirst().map(StoredForm::parse)));
+        read(request, pull, PATIENCE, result -> {
+            answer.accept(result.messages().stream().findFirst().map(StoredForm::parse));
+        });
     }
 
     private static PullRequest lookup(String group, QueueName queue, long offset, MessageSelector filter) {
@@ -434,14 +409,9 @@ final class Pulling {
         Json subscription = request.body().object("subscriptionData");
         String group = request.body().text("group").orElse("");
         QueueName queue = new QueueName(subscription.text("topic").orElse(""), 0);
-        read(
-                request,
-                lookup(group, queue, 0, Sessions.filter(subscription)),
-                PATIENCE,
-                result -> result.error()
-                        .filter(error -> error.code() == ErrorCode.ILLEGAL_FILTER_EXPRESSION)
-                        .ifPresentOrElse(
-                                error -> request.answer(Result.ILLEGAL_FILTER, error.text()),
-                                () -> request.done(Map.of())));
+        read(request, lookup(group, queue, 0, Sessions.filter(subscription)), PATIENCE, result -> {
+            var illegal = result.error().filter(error -> error.code() == ErrorCode.ILLEGAL_FILTER_EXPRESSION);
+            illegal.ifPresentOrElse(error -> request.answer(Result.ILLEGAL_FILTER, error.text()), request::done);
+        });
     }
 }

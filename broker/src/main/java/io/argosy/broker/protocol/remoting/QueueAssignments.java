@@ -7,14 +7,14 @@ import io.argosy.server.remoting.Routes;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.stream.Collectors;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 
 /**
  * Assigns queues to a push consumer that has {@code clientRebalance} off. The result equals what the client would have
  * computed, so a consumer group can mix both kinds of members. The consumer then pulls; Argosy has no POP mode.
  */
-final class QueueAssignments {
+record QueueAssignments(Routes routes) {
 
     /** The names of the two allocation strategies that RocketMQ's broker supports. */
     static final String AVERAGE = "AVG";
@@ -23,12 +23,6 @@ final class QueueAssignments {
 
     private record Queue(String brokerName, int queueId) {}
 
-    private final Routes routes;
-
-    QueueAssignments(Routes routes) {
-        this.routes = routes;
-    }
-
     void query(Request request) {
         Json body = request.body();
         String topic = required(body, "topic");
@@ -36,10 +30,8 @@ final class QueueAssignments {
         String member = Sessions.clientName(body, "clientId");
         String strategy = required(body, "strategyName");
         if (!strategy.equals(AVERAGE) && !strategy.equals(ROUND_ROBIN)) {
-            throw new Result.Refused(
-                    Result.ILLEGAL,
-                    "the broker supports only the allocation strategies " + AVERAGE + " and " + ROUND_ROBIN
-                            + "; call setClientRebalance(true) to use another strategy");
+            throw Result.illegal("the broker supports only the allocation strategies " + AVERAGE + " and " + ROUND_ROBIN
+                    + "; call setClientRebalance(true) to use another strategy");
         }
         routes.readQueueCounts(request, topic, counts -> {
             List<Queue> queues = new ArrayList<>();
@@ -52,8 +44,7 @@ final class QueueAssignments {
     }
 
     private static String required(Json body, String field) {
-        return body.text(field)
-                .orElseThrow(() -> new Result.Refused(Result.ILLEGAL, "the field " + field + " is missing"));
+        return body.text(field).orElseThrow(() -> Result.illegal("the field " + field + " is missing"));
     }
 
     /** Returns the member's queues; none if it is not among the members. */
@@ -76,9 +67,8 @@ final class QueueAssignments {
     }
 
     private static String json(String topic, List<Queue> queues) {
-        return queues.stream()
-                .map(queue -> "{\"messageQueue\":{\"brokerName\":" + Json.quoted(queue.brokerName) + ",\"queueId\":"
-                        + queue.queueId + ",\"topic\":" + Json.quoted(topic) + "},\"mode\":\"PULL\"}")
-                .collect(Collectors.joining(",", "{\"messageQueueAssignments\":[", "]}"));
+        Function<Queue, String> assignment = queue ->
+                "{\"messageQueue\":" + Tools.queue(queue.brokerName, topic, queue.queueId) + ",\"mode\":\"PULL\"}";
+        return "{\"messageQueueAssignments\":[" + Json.join(queues, assignment) + "]}";
     }
 }

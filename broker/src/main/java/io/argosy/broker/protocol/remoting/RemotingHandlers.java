@@ -6,6 +6,7 @@ import io.argosy.server.remoting.ClassicConnection;
 import io.argosy.server.remoting.ClassicKeys;
 import io.argosy.server.remoting.ClientState;
 import io.argosy.server.remoting.Request;
+import io.argosy.server.remoting.RequestAudit;
 import io.argosy.server.remoting.RequestCode;
 import io.argosy.server.remoting.Routes;
 import io.argosy.server.session.ProducerStreams;
@@ -69,10 +70,11 @@ public final class RemotingHandlers {
         Sending sending = new Sending(routes, ids, senders, retries, parts.gate, clock);
         Replies replies = new Replies(clients, parts.gate, clock);
         Pulling pulling = new Pulling(parts.self, routes, ids, parts.ends, clock);
-        Searches searches = new Searches(parts.finder, ids, leads, keys, clock);
+        RequestAudit audit = new RequestAudit(keys.audit());
+        Searches searches = new Searches(parts.finder, ids, leads, keys, audit, clock);
         Tools tools = new Tools(routes, parts.attempts, clock);
         Figures figures = new Figures(tools, leads, clock);
-        ClientsForTools seen = new ClientsForTools(clients, tools, searches, keys);
+        ClientsForTools seen = new ClientsForTools(clients, tools, searches, keys, audit);
         Changes changes = new Changes(tools, leads);
 
         Map<RequestCode, Consumer<Request>> handlers = new EnumMap<>(RequestCode.class);
@@ -122,10 +124,8 @@ public final class RemotingHandlers {
 
         Function<ClassicConnection, ClientState> states =
                 connection -> new Sessions(connection, api, parts.self, routes, clients, tools, clock);
-        protocol = new ClassicClients(
-                server,
-                Optional.of(
-                        new ClassicClients.Broker(parts.brokerGroup, handlers, states, parts.operators, parts.closed)));
+        var broker = new ClassicClients.Broker(parts.brokerGroup, handlers, states, parts.operators, parts.closed);
+        protocol = new ClassicClients(server, Optional.of(broker));
     }
 
     /** Returns the protocol for the client port. */

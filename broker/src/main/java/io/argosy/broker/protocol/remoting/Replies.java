@@ -1,6 +1,5 @@
 package io.argosy.broker.protocol.remoting;
 
-import com.google.protobuf.ByteString;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.log.RemotingParts;
 import io.argosy.proto.v1.ClassicPart;
@@ -60,16 +59,12 @@ final class Replies {
         }
         // With these fields, the requesting client could replay this frame as the replying user.
         fields.keySet().removeAll(CREDENTIALS);
-        fields.put("bornHost", request.connection.client().address());
+        fields.put("bornHost", request.address());
         fields.put("storeHost", "0.0.0.0:0");
         fields.put("storeTimestamp", Long.toString(clock.millis()));
         asker.ask(PUSH, fields, request.frame.body(), answer -> {
             if (answer.code() == Result.DONE) {
-                request.answer(
-                        Result.DONE,
-                        "",
-                        Map.of("msgId", "0", "queueId", fields.getOrDefault("queueId", "0"), "queueOffset", "0"),
-                        ByteString.EMPTY);
+                request.done(Map.of("msgId", "0", "queueId", fields.getOrDefault("queueId", "0"), "queueOffset", "0"));
             } else {
                 request.answer(Result.ERROR, "the requesting client did not accept the reply: " + answer.remark());
             }

@@ -64,8 +64,7 @@ final class ReplyAddresses {
     ClientName verify(Map<String, String> properties) {
         String address = properties.get(Properties.REPLY_TO);
         if (address == null) {
-            throw new Result.Refused(
-                    Result.ILLEGAL, "the property " + Properties.REPLY_TO + " does not identify the requesting client");
+            throw Result.illegal("the property " + Properties.REPLY_TO + " does not identify the requesting client");
         }
         Matcher parts = WITH_USER.matcher(address);
         if (!parts.matches()) {

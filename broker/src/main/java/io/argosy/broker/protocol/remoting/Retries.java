@@ -28,7 +28,7 @@ import java.util.function.LongSupplier;
  * Handles messages that a remoting consumer failed to process. The consumer commits past such a message, so a delayed
  * copy is stored in the retry topic of its group. After the last attempt, the copy goes to the dead-letter queue.
  */
-final class Retries {
+record Retries(OffsetIds ids, InstantSource clock, LongSupplier senders) {
 
     private static final Duration PATIENCE = Duration.ofSeconds(5);
 
@@ -37,16 +37,6 @@ final class Retries {
 
     /** The delay level of the first retry. */
     private static final int FIRST_LEVEL = 3;
-
-    private final OffsetIds ids;
-    private final InstantSource clock;
-    private final LongSupplier senders;
-
-    Retries(OffsetIds ids, InstantSource clock, LongSupplier senders) {
-        this.ids = ids;
-        this.clock = clock;
-        this.senders = senders;
-    }
 
     void sendBack(Request request) {
         String group = request.text("group");
@@ -97,13 +87,8 @@ final class Retries {
         if (attempts <= retriesMax) {
             return false;
         }
-        bury(
-                request,
-                sent.topic().substring(ResourceNames.RETRY_PREFIX.length()),
-                sent.topic(),
-                message,
-                (int) attempts,
-                lastAttemptFailed(attempts));
+        String group = sent.topic().substring(ResourceNames.RETRY_PREFIX.length());
+        bury(request, group, sent.topic(), message, (int) attempts, lastAttemptFailed(attempts));
         return true;
     }
 
@@ -127,13 +112,10 @@ final class Retries {
         ClassicPart.Builder part = own.toBuilder().setReconsumeTimes(own.getReconsumeTimes() + 1);
         addOnce(part, Properties.ORIGIN_ID, message.getSystemProperties().getMessageId());
         if (level < 0 || own.getReconsumeTimes() >= retries) {
-            bury(
-                    request,
-                    group,
-                    location.topic(),
-                    RemotingParts.set(message.toBuilder(), part.build()).build(),
-                    part.getReconsumeTimes(),
-                    level < 0 ? "its consumer did not want it again" : lastAttemptFailed(part.getReconsumeTimes()));
+            int attempts = part.getReconsumeTimes();
+            String reason = level < 0 ? "its consumer did not want it again" : lastAttemptFailed(attempts);
+            Message last = RemotingParts.set(message.toBuilder(), part.build()).build();
+            bury(request, group, location.topic(), last, attempts, reason);
             return;
         }
         long delayMillis = level > 0
@@ -143,11 +125,9 @@ final class Retries {
         SendRequestBuilder send = new SendRequestBuilder();
         send.add(copy(message, ResourceNames.RETRY_PREFIX + group, part, delayMillis));
         ApiCall call = new ApiCall(request, group, PATIENCE);
-        call.invoke(
-                BrokerApi::send,
-                send.build(senders.getAsLong()),
-                result ->
-                        result.messages().get(0).error().ifPresentOrElse(call.onError(), () -> request.done(Map.of())));
+        call.invoke(BrokerApi::send, send.build(senders.getAsLong()), result -> {
+            result.messages().get(0).error().ifPresentOrElse(call.onError(), request::done);
+        });
     }
 
     /**

@@ -18,27 +18,20 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
-/** Handles message lookups by key, by message ID and by offset ID. */
-final class Searches {
+/**
+ * Handles message lookups by key, by message ID and by offset ID.
+ *
+ * @param leads whether this replica is the leader; clients query all replicas and merge the responses
+ */
+record Searches(
+        MessageFinder finder,
+        OffsetIds ids,
+        BooleanSupplier leads,
+        ClassicKeys keys,
+        RequestAudit audit,
+        InstantSource clock) {
 
     private static final int MESSAGES_MAX = 64;
-
-    private final MessageFinder finder;
-    private final OffsetIds ids;
-    private final BooleanSupplier leads;
-    private final ClassicKeys keys;
-    private final RequestAudit audit;
-    private final InstantSource clock;
-
-    /** @param leads whether this replica is the leader; clients query all replicas and merge the responses */
-    Searches(MessageFinder finder, OffsetIds ids, BooleanSupplier leads, ClassicKeys keys, InstantSource clock) {
-        this.finder = finder;
-        this.ids = ids;
-        this.leads = leads;
-        this.keys = keys;
-        this.audit = new RequestAudit(keys.audit());
-        this.clock = clock;
-    }
 
     void search(Request request) {
         String topic = request.text("topic");
@@ -93,17 +86,14 @@ final class Searches {
     private String readable(Request request, String topic) {
         String full = request.full(topic);
         if (!keys.mayRead(request.user, full)) {
-            throw audit.denied(
-                    request,
-                    "find messages",
-                    "topic:" + full,
-                    "user '" + request.user + "' lacks the permission to subscribe topic:" + full);
+            String why = "user '" + request.user + "' lacks the permission to subscribe topic:" + full;
+            throw audit.denied(request, "find messages", "topic:" + full, why);
         }
         return full;
     }
 
     private MessageFinder finderOf(Request request) {
-        return finder.forCaller(request.user, request.connection.client().address());
+        return finder.forCaller(request.user, request.address());
     }
 
     private Consumer<List<Message>> audited(Request request, String topic, Consumer<List<Message>> answer) {
@@ -119,23 +109,15 @@ final class Searches {
         String full = readable(request, topic);
         int max = (int) Math.max(1, Math.min(MESSAGES_MAX, request.numberOr("maxNum", MESSAGES_MAX)));
         long to = Math.min(request.numberOr("endTimestamp", Long.MAX_VALUE), clock.millis() + 1000);
-        finderOf(request)
-                .find(
-                        new MessageFinder.Query(
-                                full, id, key, Math.max(0, request.numberOr("beginTimestamp", 0)), to, max),
-                        audited(request, topic, found -> answer(request, topic, found)),
-                        request::fail);
+        long from = Math.max(0, request.numberOr("beginTimestamp", 0));
+        var query = new MessageFinder.Query(full, id, key, from, to, max);
+        finderOf(request).find(query, audited(request, topic, found -> answer(request, topic, found)), request::fail);
     }
 
     /** @param answer receives one message or none, on any thread */
     void at(Request request, String topic, Place place, Consumer<List<Message>> answer) {
-        finderOf(request)
-                .at(
-                        readable(request, topic),
-                        place.queueId(),
-                        place.offset(),
-                        audited(request, topic, answer),
-                        request::fail);
+        String full = readable(request, topic);
+        finderOf(request).at(full, place.queueId(), place.offset(), audited(request, topic, answer), request::fail);
     }
 
     private void answer(Request request, String topic, List<Message> messages) {
@@ -166,10 +148,7 @@ final class Searches {
             bytes += found.getSerializedSize();
         }
         request.holds(bytes);
-        request.answer(
-                Result.DONE,
-                "",
-                Map.of("indexLastUpdateTimestamp", "0", "indexLastUpdatePhyoffset", "0"),
-                ByteString.copyFrom(read));
+        var fields = Map.of("indexLastUpdateTimestamp", "0", "indexLastUpdatePhyoffset", "0");
+        request.answer(Result.DONE, "", fields, ByteString.copyFrom(read));
     }
 }

@@ -21,10 +21,8 @@ final class SendRequestBuilder {
     void add(Message message) {
         bytes += message.getSerializedSize();
         if (bytes > ClientPort.REQUEST_BYTES_MAX) {
-            throw new Result.Refused(
-                    Result.ILLEGAL,
-                    "the messages of the batch have more than " + ClientPort.REQUEST_BYTES_MAX
-                            + " bytes when stored; send smaller batches");
+            throw Result.illegal("the messages of the batch have more than " + ClientPort.REQUEST_BYTES_MAX
+                    + " bytes when stored; send smaller batches");
         }
         if (ids.isEmpty()) {
             first = message;

@@ -14,19 +14,13 @@ import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 
 /** Decompresses the body of a send and splits a batch, within the limits of a request and of its sender. */
-final class SendUnpacker {
+record SendUnpacker(ExpansionLimit expansions) {
 
     /** The work of converting one message of a batch, expressed in decompressed bytes. */
     private static final int MESSAGE_COST_BYTES = 1 << 10;
 
     /** Each message of a batch begins with its size and two unused numbers. */
     private static final int SKIPPED_BYTES = 3 * Integer.BYTES;
-
-    private final ExpansionLimit expansions;
-
-    SendUnpacker(ExpansionLimit expansions) {
-        this.expansions = expansions;
-    }
 
     /**
      * Returns the uncompressed body of a single message.
@@ -43,12 +37,11 @@ final class SendUnpacker {
             body = Bodies.decompress(request.frame.body(), systemFlag, bytesMax);
         } catch (IOException e) {
             charge(request, bytesMax); // The corruption may be in the last byte.
-            throw new Result.Refused(Result.ILLEGAL, "the body cannot be decompressed: " + e.getMessage());
+            throw Result.illegal("the body cannot be decompressed: " + e.getMessage());
         }
         charge(request, Math.min(body.size(), bytesMax));
         if (body.size() > ClientPort.BODY_BYTES_MAX) {
-            throw new Result.Refused(
-                    Result.ILLEGAL, "the uncompressed body is larger than " + ClientPort.BODY_BYTES_MAX + " bytes");
+            throw Result.illegal("the uncompressed body is larger than " + ClientPort.BODY_BYTES_MAX + " bytes");
         }
         if (body.size() > bytesMax) {
             throw new Result.Refused(Result.BUSY, ExpansionLimit.EXCEEDED);
@@ -99,14 +92,13 @@ final class SendUnpacker {
                 skip(in, in.getShort());
             }
         } catch (BufferUnderflowException e) {
-            throw new Result.Refused(Result.ILLEGAL, "the batch ends early");
+            throw Result.illegal("the batch ends early");
         }
         if (count == 0) {
-            throw new Result.Refused(Result.ILLEGAL, "the batch has no message");
+            throw Result.illegal("the batch has no message");
         }
         if (in.hasRemaining()) {
-            throw new Result.Refused(
-                    Result.ILLEGAL,
+            throw Result.illegal(
                     "the batch has more than " + ClientPort.MESSAGES_MAX + " messages; send smaller batches");
         }
         return count;

@@ -66,11 +66,8 @@ final class Sending {
         String topic = request.text("topic");
         String group = request.text("producerGroup");
         String fullTopic = request.full(topic);
-        Optional<BrokerError> rejection = gate.sendRejection(
-                request.user,
-                request.clientId(Sessions.producer(group)),
-                request.connection.client().address(),
-                fullTopic);
+        String clientId = request.clientId(Sessions.producer(group));
+        Optional<BrokerError> rejection = gate.sendRejection(request.user, clientId, request.address(), fullTopic);
         if (rejection.isPresent()) {
             ApiCall.rejectLocally(request, rejection.get());
             return;
@@ -86,7 +83,7 @@ final class Sending {
                 (int) Math.max(0, request.numberOr("queueId", 0)),
                 systemFlag,
                 request.numberOr("bornTimestamp", 0),
-                request.connection.client().address(),
+                request.address(),
                 (int) request.numberOr("flag", 0),
                 (int) request.numberOr("reconsumeTimes", 0),
                 properties,
@@ -145,12 +142,8 @@ final class Sending {
         MessageResult first = results.get(0);
         int queueId = first.queueId() == BrokerApi.UNKNOWN_QUEUE ? sentQueueId : first.queueId();
         Map<String, String> fields = new HashMap<>();
-        fields.put(
-                "msgId",
-                results.stream()
-                        .map(result ->
-                                ids.ofSent(request, topic, queueId, result).text())
-                        .collect(Collectors.joining(",")));
+        var offsetIds = results.stream().map(result -> ids.ofSent(request, topic, queueId, result));
+        fields.put("msgId", offsetIds.map(OffsetIds.Id::text).collect(Collectors.joining(",")));
         fields.put("queueId", Integer.toString(queueId));
         fields.put("queueOffset", Long.toString(first.offset()));
         first.transactionId().flatMap(Transactions::halfMessage).ifPresent(half -> {

@@ -94,10 +94,7 @@ final class Sessions implements ClientState {
     private final Tools tools;
     private final InstantSource clock;
 
-    /** The client's own ID. It arrives with the first heartbeat, which may come after the first messages. */
-    private volatile Optional<String> name = Optional.empty();
-
-    /** The client's own ID together with the user whose key signed its last heartbeat. */
+    /** The client's own ID and the user whose key signed its last heartbeat. Messages may arrive before the first one. */
     private volatile Optional<ClientName> whole = Optional.empty();
 
     /** By client id; guarded by this. */
@@ -159,7 +156,7 @@ final class Sessions implements ClientState {
 
     @Override
     public String clientId(String group) {
-        return name.map(known -> clientId(known, group)).orElseGet(connection::anonymousClientId);
+        return whole.map(known -> clientId(known.name(), group)).orElseGet(connection::anonymousClientId);
     }
 
     static String clientId(String name, String group) {
@@ -206,7 +203,7 @@ final class Sessions implements ClientState {
                 connection.client().shareOf(connection.client().limits().sessions(), request.user), told, settings);
         ClientName now = new ClientName(request.user, told);
         whole.filter(known -> !known.equals(now)).ifPresent(known -> clients.byName.remove(known, this));
-        name = Optional.of(told);
+
         whole = Optional.of(now);
         clients.byName.put(now, this);
         AtomicInteger left = new AtomicInteger(settings.size());
@@ -217,7 +214,7 @@ final class Sessions implements ClientState {
                 return;
             }
             if (problems.size() < settings.size()) {
-                request.done(Map.of()); // A rejected group gets its error when it pulls. The other groups keep working.
+                request.done(); // A rejected group gets its error when it pulls. The other groups keep working.
             } else {
                 request.answer(problems.element().code, problems.element().why());
             }
@@ -236,7 +233,7 @@ final class Sessions implements ClientState {
             session.versions = new SubscriptionVersions(consumer.objects("subscriptionDataSet"));
         });
         if (settings.isEmpty()) {
-            request.done(Map.of());
+            request.done();
         }
     }
 
@@ -248,8 +245,8 @@ final class Sessions implements ClientState {
     static String clientName(Json body, String field) {
         return body.text(field)
                 .filter(text -> !text.isBlank() && text.length() <= NAME_CHARS_MAX)
-                .orElseThrow(() -> new Result.Refused(
-                        Result.ILLEGAL, "the body has no " + field + " of 1 to " + NAME_CHARS_MAX + " characters"));
+                .orElseThrow(() ->
+                        Result.illegal("the body has no " + field + " of 1 to " + NAME_CHARS_MAX + " characters"));
     }
 
     /**
@@ -269,10 +266,8 @@ final class Sessions implements ClientState {
             }
         }
         if (ids.size() > GROUPS_MAX || bytes > Request.TEXT_BYTES_MAX) {
-            throw new Result.Refused(
-                    Result.ILLEGAL,
-                    "a connection may have " + GROUPS_MAX + " groups, whose subscriptions have "
-                            + Request.TEXT_BYTES_MAX + " bytes together: give some of them another instance name");
+            throw Result.illegal("a connection may have " + GROUPS_MAX + " groups, whose subscriptions have "
+                    + Request.TEXT_BYTES_MAX + " bytes together: give some of them another instance name");
         }
     }
 
@@ -341,7 +336,7 @@ final class Sessions implements ClientState {
         String told = request.text("clientID");
         Optional<String> consumer = request.find("consumerGroup").filter(group -> !group.isEmpty());
         String group = consumer.or(() -> request.find("producerGroup").map(Sessions::producer))
-                .orElseThrow(() -> new Result.Refused(Result.ILLEGAL, "a consumerGroup or a producerGroup is missing"));
+                .orElseThrow(() -> Result.illegal("a consumerGroup or a producerGroup is missing"));
         Optional<Session> left;
         synchronized (this) {
             left = Optional.ofNullable(sessions.remove(clientId(told, group)));
@@ -349,17 +344,12 @@ final class Sessions implements ClientState {
         memory.release(clientId(told, group));
         left.ifPresent(Session::producesNoLonger);
         left.ifPresent(session -> request.whenWritten(session::end)); // The session also ends if the call fails.
-        request.call(
-                MessagingServiceGrpc.getNotifyClientTerminationMethod(),
-                request.clientId(group),
-                NotifyClientTerminationRequest.newBuilder()
-                        .setGroup(Request.resource(consumer.orElse("")))
-                        .build(),
-                PATIENCE,
-                response -> {
-                    left.ifPresent(Session::end);
-                    request.refuse(response.getStatus());
-                });
+        var method = MessagingServiceGrpc.getNotifyClientTerminationMethod();
+        var notice = NotifyClientTerminationRequest.newBuilder().setGroup(Request.resource(consumer.orElse("")));
+        request.call(method, request.clientId(group), notice.build(), PATIENCE, response -> {
+            left.ifPresent(Session::end);
+            request.refuse(response.getStatus());
+        });
     }
 
     /** Ignores the failure of a request that has no response. */
@@ -434,10 +424,8 @@ final class Sessions implements ClientState {
 
     /** Responds with the members among which the client divides the queues of its topics. */
     static void members(Request request) {
-        members(
-                request,
-                request.text("consumerGroup"),
-                members -> request.done("{\"consumerIdList\":" + Json.array(members) + '}'));
+        String group = request.text("consumerGroup");
+        members(request, group, members -> request.done("{\"consumerIdList\":" + Json.array(members) + '}'));
     }
 
     /** Looks up the member IDs of the group and passes them to the action, or rejects the request. */
@@ -515,7 +503,10 @@ final class Sessions implements ClientState {
                 return;
             }
             said = Optional.of(settings);
-            FrameCall call = open.orElseGet(() -> open(request));
+            sendSettings(open.orElseGet(() -> open(request)), settings);
+        }
+
+        private static void sendSettings(FrameCall call, Settings settings) {
             call.send(
                     TelemetryCommand.newBuilder().setSettings(settings).build().toByteString());
         }
@@ -614,7 +605,7 @@ final class Sessions implements ClientState {
                     members = result.members();
                 }
                 if (!result.members().equals(known)) {
-                    connection.tell(MEMBERS_CHANGED, Map.of("consumerGroup", group), ByteString.EMPTY);
+                    triggerRebalance();
                 }
                 result.resets().forEach(places -> move(heartbeat, places));
                 watch(heartbeat, Sessions::nobody);
@@ -625,16 +616,15 @@ final class Sessions implements ClientState {
         private void move(Request heartbeat, SoughtPlaces places) {
 
             String topic = Namespaces.strip(heartbeat.isolatedNamespace(), places.getTopic());
-            connection.tell(
-                    MOVE,
-                    Map.of("topic", topic, "group", group, "timestamp", "0", "isForce", "true"),
-                    ByteString.copyFromUtf8(
-                            Language.isCpp(heartbeat.frame.language())
-                                    ? tools.offsetList(topic, places.getOffsetsMap())
-                                    : tools.places(topic, places.getOffsetsMap())));
-            connection.later(
-                    RESET_NANOS,
-                    () -> connection.tell(MEMBERS_CHANGED, Map.of("consumerGroup", group), ByteString.EMPTY));
+            Map<Integer, Long> offsets = places.getOffsetsMap();
+            boolean cpp = Language.isCpp(heartbeat.frame.language());
+            var body = ByteString.copyFromUtf8(cpp ? tools.offsetList(topic, offsets) : tools.places(topic, offsets));
+            connection.tell(MOVE, Map.of("topic", topic, "group", group, "timestamp", "0", "isForce", "true"), body);
+            connection.later(RESET_NANOS, this::triggerRebalance);
+        }
+
+        private void triggerRebalance() {
+            connection.tell(MEMBERS_CHANGED, Map.of("consumerGroup", group), ByteString.EMPTY);
         }
 
         private void watchAgain(Request request, String why, Consumer<Optional<Result.Refused>> joined) {
@@ -653,15 +643,12 @@ final class Sessions implements ClientState {
         }
 
         private void live(Request request, Settings settings, Consumer<Optional<Result.Refused>> heard) {
-            request.call(
-                    MessagingServiceGrpc.getHeartbeatMethod(),
-                    request.clientId(group),
-                    HeartbeatRequest.newBuilder()
-                            .setClientType(settings.getClientType())
-                            .setGroup(settings.getSubscription().getGroup())
-                            .build(),
-                    PATIENCE,
-                    response -> heard.accept(problem(response.getStatus())));
+            var beat = HeartbeatRequest.newBuilder().setClientType(settings.getClientType());
+            beat.setGroup(settings.getSubscription().getGroup());
+            var method = MessagingServiceGrpc.getHeartbeatMethod();
+            request.call(method, request.clientId(group), beat.build(), PATIENCE, response -> {
+                heard.accept(problem(response.getStatus()));
+            });
         }
 
         @Override
@@ -688,15 +675,11 @@ final class Sessions implements ClientState {
             List<Long> delays = policy.getCustomizedBackoff().getNextList().stream()
                     .map(delay -> delay.getSeconds() * 1000 + delay.getNanos() / 1_000_000)
                     .toList();
-            return new Retries.GroupRules(
-                    policy.getMaxAttempts() == usual.deliveryAttempts()
-                            ? Optional.empty()
-                            : Optional.of(policy.getMaxAttempts() - 1),
-                    delays.equals(usual.redeliveryDelays().stream()
-                                    .map(Duration::toMillis)
-                                    .toList())
-                            ? List.of()
-                            : delays);
+            var usualDelays = usual.redeliveryDelays().stream().map(Duration::toMillis);
+            Optional<Integer> retries = policy.getMaxAttempts() == usual.deliveryAttempts()
+                    ? Optional.empty()
+                    : Optional.of(policy.getMaxAttempts() - 1);
+            return new Retries.GroupRules(retries, delays.equals(usualDelays.toList()) ? List.of() : delays);
         }
 
         private void heard(Optional<Result.Refused> problem) {
@@ -725,10 +708,7 @@ final class Sessions implements ClientState {
                 synchronized (this) {
                     opener = Optional.empty();
                 }
-                call.send(TelemetryCommand.newBuilder()
-                        .setSettings(said.orElseThrow())
-                        .build()
-                        .toByteString());
+                sendSettings(call, said.orElseThrow());
                 return;
             }
             heard(problem(Statuses.of(

@@ -29,7 +29,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
 
@@ -37,7 +41,7 @@ import java.util.stream.Collectors;
  * Handles the queries of {@code mqadmin} and the dashboard about topics and consumer groups. It calls the admin
  * service, which checks the user's permissions.
  */
-final class Tools {
+record Tools(RouteSource routes, ToIntFunction<String> attempts, InstantSource clock) {
 
     /** The attribute of a topic that names its type. */
     static final String TYPE = "message.type";
@@ -46,40 +50,24 @@ final class Tools {
 
     private static final String VERSION = "{\"counter\":0,\"stateVersion\":0,\"timestamp\":0}";
 
-    private final RouteSource routes;
-    private final ToIntFunction<String> attempts;
-    private final InstantSource clock;
-
-    Tools(RouteSource routes, ToIntFunction<String> attempts, InstantSource clock) {
-        this.routes = routes;
-        this.attempts = attempts;
-        this.clock = clock;
-    }
-
     // ---- topics ----
 
     /** Responds with all topic names, plus a retry topic for each consumer group, by which tools find the groups. */
     void topics(Request request) {
-        listTopics(
-                request,
-                false,
-                topics -> listGroups(request, false, groups -> {
-                    TreeSet<String> names = new TreeSet<>();
-                    topics.getTopicsList().forEach(topic -> names.add(topic.getName()));
-                    groups.getGroupsList().forEach(group -> names.add(ResourceNames.RETRY_PREFIX + group));
-                    request.done("{\"topicList\":" + Json.array(names) + "}");
-                }));
+        listAll(request, false, (topics, groups) -> {
+            TreeSet<String> names = new TreeSet<>();
+            topics.getTopicsList().forEach(topic -> names.add(topic.getName()));
+            groups.getGroupsList().forEach(group -> names.add(ResourceNames.RETRY_PREFIX + group));
+            request.done("{\"topicList\":" + Json.array(names) + "}");
+        });
     }
 
     void topicSettings(Request request) {
-        listTopics(
-                request,
-                false,
-                topics -> request.done("{\"dataVersion\":" + VERSION + ",\"topicConfigTable\":{"
-                        + topics.getTopicsList().stream()
-                                .map(topic -> Json.quoted(topic.getName()) + ':' + settings(topic))
-                                .collect(Collectors.joining(","))
-                        + "}}"));
+        listTopics(request, false, topics -> {
+            String table =
+                    Json.join(topics.getTopicsList(), each -> Json.quoted(each.getName()) + ':' + settings(each));
+            request.done("{\"dataVersion\":" + VERSION + ",\"topicConfigTable\":{" + table + "}}");
+        });
     }
 
     void settingsOfTopic(Request request) {
@@ -118,10 +106,9 @@ final class Tools {
     }
 
     void groupsOfTopic(Request request) {
-        describeTopic(
-                request,
-                request.text("topic"),
-                answer -> request.done("{\"groupList\":" + Json.array(answer.getConsumerGroupsList()) + "}"));
+        describeTopic(request, request.text("topic"), answer -> {
+            request.done("{\"groupList\":" + Json.array(answer.getConsumerGroupsList()) + "}");
+        });
     }
 
     // ---- consumer groups ----
@@ -130,28 +117,21 @@ final class Tools {
         listGroups(request, false, groups -> {
             Set<String> paused =
                     groups.getPausedList().stream().map(PausedGroup::getName).collect(Collectors.toSet());
-            request.done("{\"dataVersion\":" + VERSION + ",\"subscriptionGroupTable\":{"
-                    + groups.getGroupsList().stream()
-                            .map(group -> Json.quoted(group)
-                                    + ':'
-                                    + groupSettings(group, attempts.applyAsInt(group), paused.contains(group)))
-                            .collect(Collectors.joining(","))
-                    + "}}");
+            Function<String, String> entry = name ->
+                    Json.quoted(name) + ':' + groupSettings(name, attempts.applyAsInt(name), paused.contains(name));
+            String table = Json.join(groups.getGroupsList(), entry);
+            request.done("{\"dataVersion\":" + VERSION + ",\"subscriptionGroupTable\":{" + table + "}}");
         });
     }
 
     /** Responds with the settings of a consumer group, or with the defaults if it does not exist yet. */
     void settingsOfGroup(Request request) {
         String name = request.find("group").orElseGet(() -> request.text("groupName"));
-        describeGroup(
-                request,
-                name,
-                group -> request.done(groupSettings(
-                        name,
-                        group.hasSettings()
-                                ? group.getSettings().getAttempts()
-                                : SettingsPolicy.DEFAULT.deliveryAttempts(),
-                        group.getSettings().getPausedUntilMillis() > clock.millis())));
+        describeGroup(request, name, group -> {
+            var settings = group.getSettings();
+            int attemptsMax = group.hasSettings() ? settings.getAttempts() : SettingsPolicy.DEFAULT.deliveryAttempts();
+            request.done(groupSettings(name, attemptsMax, settings.getPausedUntilMillis() > clock.millis()));
+        });
     }
 
     /** Returns the settings of a consumer group as JSON. The dashboard sends all of them back when one is changed. */
@@ -173,70 +153,61 @@ final class Tools {
     // ---- shared calls ----
 
     static void describeTopic(Request request, String topic, Consumer<DescribeTopicResponse> answer) {
-        ask(
-                request,
-                AdminGrpc.getDescribeTopicMethod(),
-                DescribeTopicRequest.newBuilder()
-                        .setName(topic)
-                        .setWithUse(true)
-                        .build(),
-                described -> {
-                    if (described.hasTopic()) {
-                        answer.accept(described);
-                    } else {
-                        request.answer(Result.NO_TOPIC, described.getStatus().getMessage());
-                    }
-                });
-    }
-
-    /** @param answer receives an empty response if the group does not exist */
-    static void describeGroup(Request request, String group, Consumer<DescribeGroupResponse> answer) {
-        ask(
-                request,
-                AdminGrpc.getDescribeGroupMethod(),
-                DescribeGroupRequest.newBuilder().setName(group).build(),
-                answer);
-    }
-
-    /** Fetches and merges all pages of the topic list, because tools do not support paging. */
-    static void listTopics(Request request, boolean figures, Consumer<ListTopicsResponse> answer) {
-        listTopics(
-                request, ListTopicsRequest.newBuilder().setFigures(figures), ListTopicsResponse.newBuilder(), answer);
-    }
-
-    private static void listTopics(
-            Request request,
-            ListTopicsRequest.Builder question,
-            ListTopicsResponse.Builder all,
-            Consumer<ListTopicsResponse> answer) {
-        ask(request, AdminGrpc.getListTopicsMethod(), question.build(), page -> {
-            all.mergeFrom(page);
-            if (page.getMore()) {
-                question.setAfter(page.getTopics(page.getTopicsCount() - 1).getName());
-                listTopics(request, question, all, answer);
+        var query = DescribeTopicRequest.newBuilder().setName(topic).setWithUse(true);
+        ask(request, AdminGrpc.getDescribeTopicMethod(), query.build(), described -> {
+            if (described.hasTopic()) {
+                answer.accept(described);
             } else {
-                answer.accept(all.build());
+                request.answer(Result.NO_TOPIC, described.getStatus().getMessage());
             }
         });
     }
 
-    /** Fetches and merges all pages of the consumer group list. */
-    static void listGroups(Request request, boolean figures, Consumer<ListGroupsResponse> answer) {
-        listGroups(
-                request, ListGroupsRequest.newBuilder().setFigures(figures), ListGroupsResponse.newBuilder(), answer);
+    /** @param answer receives an empty response if the group does not exist */
+    static void describeGroup(Request request, String group, Consumer<DescribeGroupResponse> answer) {
+        var query = DescribeGroupRequest.newBuilder().setName(group).build();
+        ask(request, AdminGrpc.getDescribeGroupMethod(), query, answer);
     }
 
-    private static void listGroups(
-            Request request,
-            ListGroupsRequest.Builder question,
-            ListGroupsResponse.Builder all,
-            Consumer<ListGroupsResponse> answer) {
-        ask(request, AdminGrpc.getListGroupsMethod(), question.build(), page -> {
+    /** Lists all topics and then all consumer groups. */
+    static void listAll(Request request, boolean figures, BiConsumer<ListTopicsResponse, ListGroupsResponse> answer) {
+        listTopics(request, figures, topics -> listGroups(request, figures, groups -> answer.accept(topics, groups)));
+    }
+
+    /** Fetches and merges all pages of the topic list, because tools do not support paging. */
+    private static void listTopics(Request request, boolean figures, Consumer<ListTopicsResponse> answer) {
+        var query = ListTopicsRequest.newBuilder().setFigures(figures);
+        var all = ListTopicsResponse.newBuilder();
+        askPages(request, AdminGrpc.getListTopicsMethod(), query::build, () -> answer.accept(all.build()), page -> {
             all.mergeFrom(page);
-            if (page.getMore()) {
-                listGroups(request, question.setAfter(page.getGroups(page.getGroupsCount() - 1)), all, answer);
+            page.getTopicsList().forEach(topic -> query.setAfter(topic.getName()));
+            return page.getMore();
+        });
+    }
+
+    /** Fetches and merges all pages of the consumer group list. */
+    private static void listGroups(Request request, boolean figures, Consumer<ListGroupsResponse> answer) {
+        var query = ListGroupsRequest.newBuilder().setFigures(figures);
+        var all = ListGroupsResponse.newBuilder();
+        askPages(request, AdminGrpc.getListGroupsMethod(), query::build, () -> answer.accept(all.build()), page -> {
+            all.mergeFrom(page);
+            page.getGroupsList().forEach(query::setAfter);
+            return page.getMore();
+        });
+    }
+
+    /**
+     * Calls a paged method of the admin service until the last page has arrived.
+     *
+     * @param onPage consumes a page, advances the query past it, and returns whether another page follows
+     */
+    static <Q extends MessageLite, A> void askPages(
+            Request request, MethodDescriptor<Q, A> method, Supplier<Q> query, Runnable onEnd, Predicate<A> onPage) {
+        ask(request, method, query.get(), page -> {
+            if (onPage.test(page)) {
+                askPages(request, method, query, onEnd, onPage);
             } else {
-                answer.accept(all.build());
+                onEnd.run();
             }
         });
     }
@@ -251,9 +222,8 @@ final class Tools {
 
     /** Returns offsets by queue in the JSON form that clients and tools parse. */
     String places(String topic, Map<Integer, Long> offsets) {
-        return offsets.entrySet().stream()
-                .map(place -> queue(topic, place.getKey()) + ':' + place.getValue())
-                .collect(Collectors.joining(",", "{\"offsetTable\":{", "}}"));
+        String table = Json.join(offsets.entrySet(), place -> queue(topic, place.getKey()) + ':' + place.getValue());
+        return "{\"offsetTable\":{" + table + "}}";
     }
 
     /** Returns the same offsets as strict JSON with a list, the only form that the C++ client parses. */
@@ -265,8 +235,13 @@ final class Tools {
     }
 
     String queue(String topic, int queueId) {
-        return "{\"brokerName\":" + Json.quoted(brokerName()) + ",\"queueId\":" + queueId + ",\"topic\":"
-                + Json.quoted(topic) + '}';
+        return queue(brokerName(), topic, queueId);
+    }
+
+    /** Returns RocketMQ's {@code MessageQueue} as JSON. */
+    static String queue(String broker, String topic, long queueId) {
+        return "{\"brokerName\":" + Json.quoted(broker) + ",\"queueId\":" + queueId + ",\"topic\":" + Json.quoted(topic)
+                + '}';
     }
 
     /** Returns the broker name under which clients read the queues of this replica. */

@@ -5,7 +5,6 @@ import io.argosy.broker.api.Done;
 import io.argosy.server.remoting.Request;
 import io.argosy.server.remoting.Result;
 import java.time.Duration;
-import java.util.Map;
 import java.util.function.Consumer;
 
 /**
@@ -42,7 +41,6 @@ final class TopicCreation {
                 error.text() + ". An operator can use 'argosy topic create' or 'argosy topic alter'. This client is not"
                         + " an operator: " + denial);
         ApiCall.Method<String, Done> ensure = (api, context, topic, done) -> api.ensure(context, topic, queues, done);
-        new ApiCall(request, "", TIMEOUT, onError)
-                .invoke(ensure, request.text("topic"), done -> request.done(Map.of()));
+        new ApiCall(request, "", TIMEOUT, onError).invoke(ensure, request.text("topic"), done -> request.done());
     }
 }

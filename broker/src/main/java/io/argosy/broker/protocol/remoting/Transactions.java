@@ -27,6 +27,7 @@ final class Transactions {
 
     static void ask(ClassicConnection producer, OffsetIds ids, RecoverOrphanedTransactionCommand question) {
         Message message = question.getMessage();
+        String topic = message.getTopic().getName();
         ClassicPart own = RemotingParts.of(message);
         halfMessage(question.getTransactionId()).ifPresent(half -> {
             String id = message.getSystemProperties().getMessageId();
@@ -34,20 +35,15 @@ final class Transactions {
             Map<String, String> properties = StoredForm.properties(message, own, Routes.CLUSTER);
             properties.put(Properties.HALF, "true");
             Map<String, String> fields = new HashMap<>();
-            fields.put("topic", message.getTopic().getName());
+            fields.put("topic", topic);
             fields.put("tranStateTableOffset", Long.toString(half.topicId()));
             fields.put("commitLogOffset", Long.toString(offsetId.position()));
             fields.put("msgId", id);
             fields.put("transactionId", id);
             fields.put("offsetMsgId", offsetId.text());
             // The body may be compressed, because a gRPC client can send a message under the name of this group.
-            ByteString body = StoredForm.read(
-                    OpenBodies.alone(message),
-                    message.getTopic().getName(),
-                    properties,
-                    StoredForm.HALF,
-                    own,
-                    offsetId);
+            ByteString body =
+                    StoredForm.read(OpenBodies.alone(message), topic, properties, StoredForm.HALF, own, offsetId);
             producer.tell(CHECK, fields, body);
         });
     }
