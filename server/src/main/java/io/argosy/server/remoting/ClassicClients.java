@@ -29,11 +29,6 @@ import java.util.function.Supplier;
  */
 public final class ClassicClients implements SecondProtocol {
 
-    private static final Metadata.Key<String> CLIENT_ID = key("x-mq-client-id");
-    private static final Metadata.Key<String> LANGUAGE = key("x-mq-language");
-    private static final Metadata.Key<String> VERSION = key("x-mq-client-version");
-    private static final Metadata.Key<String> NAMESPACE = key("x-mq-namespace");
-
     /** How long a route request is held while the server does not accept clients yet. Clients wait for 3 s. */
     private static final long OPENING_NANOS = TimeUnit.SECONDS.toNanos(2);
 
@@ -169,16 +164,16 @@ public final class ClassicClients implements SecondProtocol {
     /** Returns the gRPC headers that identify the client of a request. */
     Metadata headers(Request request, String clientId) {
         Metadata headers = new Metadata();
-        headers.put(CLIENT_ID, clientId);
-        headers.put(LANGUAGE, Language.name(request.frame.language()));
-        headers.put(VERSION, Language.version(request.frame.version()));
+        headers.put(ClientHeaders.CLIENT_ID, clientId);
+        headers.put(ClientHeaders.LANGUAGE, Language.name(request.frame.language()));
+        headers.put(ClientHeaders.CLIENT_VERSION, Language.version(request.frame.version()));
         headers.put(ClientHeaders.BEGAN_MILLIS, parts.clock.millis());
         headers.put(
                 ClientHeaders.ELSEWHERE,
                 Boolean.toString(request.connection.client().isFromElsewhere()));
         String namespace = request.namespace();
         if (!namespace.isEmpty()) {
-            headers.put(NAMESPACE, namespace);
+            headers.put(ClientHeaders.NAMESPACE, namespace);
         }
         if (!request.user.isEmpty()) {
             headers.put(ClientHeaders.CERTIFIED_USER, request.user);
@@ -188,9 +183,5 @@ public final class ClassicClients implements SecondProtocol {
             RequestAuthenticator.forwardSignature(request, headers);
         }
         return headers;
-    }
-
-    private static Metadata.Key<String> key(String name) {
-        return Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER);
     }
 }

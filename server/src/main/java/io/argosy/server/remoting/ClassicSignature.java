@@ -18,21 +18,16 @@ public record ClassicSignature(String accessKey, byte[] signed, String signature
 
     private static final String KIND = "Classic";
 
-    private static final Metadata.Key<String> AUTHORIZATION =
-            Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
-    private static final Metadata.Key<String> DATE_TIME =
-            Metadata.Key.of("x-mq-date-time", Metadata.ASCII_STRING_MARSHALLER);
-
     void putInto(Metadata headers) {
         Base64.Encoder text = Base64.getEncoder();
         headers.put(
-                AUTHORIZATION,
+                ClientHeaders.AUTHORIZATION,
                 KIND
                         + ' '
                         + text.encodeToString(accessKey.getBytes(UTF_8))
                         + ' '
                         + text.encodeToString(signature.getBytes(UTF_8)));
-        headers.put(DATE_TIME, text.encodeToString(signed));
+        headers.put(ClientHeaders.DATE_TIME, text.encodeToString(signed));
     }
 
     /** Whether the signed bytes are those of a request that ends this transaction with this outcome. */
