@@ -15,12 +15,12 @@ public interface ClassicAudit {
     }
 
     /**
-     * One request.
+     * The audit event of one request.
      *
      * @param user for a failed login, the access key that the client sent
-     * @param address of the client, as {@code host:port}
-     * @param resource such as {@code topic:orders}; may be empty
-     * @param details such as the reason for a rejection; may be empty
+     * @param address the address of the client, as {@code host:port}
+     * @param resource the affected resource, such as {@code topic:orders}; may be empty
+     * @param details further information, such as the reason for a rejection; may be empty
      */
     record Event(Kind kind, String user, String address, String action, String resource, String details) {}
 

@@ -21,7 +21,7 @@ public final class EndTransactionHandler {
 
     private static final Duration PATIENCE = Duration.ofSeconds(3);
 
-    /** The signed bytes of a relayed request travel in headers, which are limited. */
+    /** The maximum size of a request whose signature is forwarded, because gRPC headers carry the signed bytes. */
     private static final int RELAYED_BYTES_MAX = 3000;
 
     private static final int COMMIT = 8;

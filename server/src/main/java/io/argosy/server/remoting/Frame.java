@@ -112,7 +112,7 @@ public record Frame(
         return (flag & ONE_WAY) != 0;
     }
 
-    /** Returns the header length in the second number of the prefix. */
+    /** Extracts the header length from the second 32-bit word of a frame. */
     public static int headerBytes(int second) {
         return second & HEADER_LENGTH;
     }

@@ -42,7 +42,7 @@ public final class Request {
     /** The fields of the frame, under their full names. */
     public final Map<String, String> fields;
 
-    /** The charge for this request until it is answered. */
+    /** The memory that is charged to the connection until this request has a response. */
     final long heldBytes;
 
     /** The user of the request's access key or of the connection's certificate; empty if there is none. */

@@ -38,7 +38,7 @@ public final class Routes {
     /** {@code createTopic} of a client sends its request to the brokers in the route of this topic. */
     private static final String CREATE_TOPIC_KEY = "TBW102";
 
-    /** Shorter than the 3 s for which clients wait. */
+    /** The timeout of the permission check, which is shorter than the client's timeout of 3 s. */
     private static final Duration PATIENCE = Duration.ofMillis(2500);
 
     private static final int FIELD_CHARS_MAX = 2000;
@@ -110,7 +110,7 @@ public final class Routes {
         }
     }
 
-    /** Passes on the number of readable queues by broker name, or rejects the request as {@link #route} would. */
+    /** Gives the action the readable queue counts by broker name, or rejects the request as {@link #route} would. */
     public void readQueueCounts(Request request, String name, Consumer<Map<String, Integer>> action) {
         String topic = request.full(name);
         Runnable count = () -> {

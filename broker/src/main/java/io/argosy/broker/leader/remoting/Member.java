@@ -7,8 +7,8 @@ import io.argosy.proto.v1.ConsumerMode;
  * One connection of a remoting consumer. A consumer has a connection to each replica.
  *
  * @param id the client id by which consumers assign queues among themselves
- * @param client the key that its calls carry; empty if the member is only {@link #assumed}
- * @param replicaId that holds the connection; 0 if that is unknown
+ * @param client the client key in the member's calls; empty if the member is only {@link #assumed}
+ * @param replicaId the ID of the replica that holds the connection; 0 if that is unknown
  */
 record Member(
         String id, String client, MemberSubscription subscription, ConsumerMode mode, int replicaId, String address) {

@@ -27,7 +27,7 @@ final class MemberConflicts {
         List<Member> members = group.members().stream()
                 .filter(member -> !member.isAssumed() && !member.mode().getBroadcasting())
                 .toList();
-        // The set's first id stands for the set.
+        // The key of a member set is its first member ID.
         Map<String, List<Member>> bySet = new LinkedHashMap<>();
         for (Member member : members) {
             if (!member.subscription().filters().isEmpty()) {
@@ -47,7 +47,7 @@ final class MemberConflicts {
         return conflicts.stream().limit(CONFLICTS_MAX).toList();
     }
 
-    /** A client has only one connection to a replica. */
+    /** Finds clients that share a client ID: one client has only one connection to each replica. */
     private static List<MemberConflict> sameIds(List<Member> members) {
         Map<Connection, Member> seen = new HashMap<>();
         Map<String, MemberConflict> byId = new LinkedHashMap<>();
@@ -62,7 +62,7 @@ final class MemberConflicts {
         return List.copyOf(byId.values());
     }
 
-    /** Each difference within a set is also a difference from its first member. Returns one for each topic. */
+    /** Returns at most one conflict per topic, by comparing each member of a set with its first member. */
     private static List<MemberConflict> withinSet(List<Member> set) {
         Map<String, MemberConflict> byTopic = new TreeMap<>();
         Member first = set.get(0);

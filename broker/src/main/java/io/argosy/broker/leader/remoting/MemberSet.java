@@ -5,8 +5,8 @@ import java.util.List;
 /**
  * Members of a consumer group that divide the queues among themselves.
  *
- * @param ids sorted, without duplicates
- * @param subscriptions of these members, without duplicates
+ * @param ids the member IDs, sorted and without duplicates
+ * @param subscriptions the subscriptions of these members, without duplicates
  */
 record MemberSet(List<String> ids, List<MemberSubscription> subscriptions) {
 
@@ -15,7 +15,7 @@ record MemberSet(List<String> ids, List<MemberSubscription> subscriptions) {
         subscriptions = List.copyOf(subscriptions);
     }
 
-    /** Returns whether the two compete for messages. Sets of one group at one moment never do. */
+    /** Returns whether a message may match both sets. This is never true for two of a group's current sets. */
     boolean overlaps(MemberSet other) {
         return Math.max(subscriptions.size(), other.subscriptions.size()) > GroupMembership.SUBSCRIPTIONS_MAX
                 || subscriptions.stream()

@@ -8,11 +8,11 @@ import java.util.Map;
 /**
  * The topics and filters of one remoting consumer.
  *
- * @param filters by topic; empty for a pull consumer that takes queues without subscribing, which may read anything
+ * @param filters the filters by topic; empty for a pull consumer without a subscription, which may read anything
  */
 record MemberSubscription(Map<String, FilterSummary> filters) {
 
-    /** Topics plus tags. A larger subscription overlaps every other one, which bounds the cost of a comparison. */
+    /** The maximum number of topics plus tags that are compared. A larger subscription overlaps all others. */
     static final int SIZE_MAX = 256;
 
     MemberSubscription {

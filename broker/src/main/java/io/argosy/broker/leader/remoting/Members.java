@@ -193,7 +193,7 @@ public final class Members implements GroupMembers {
         private final ByteBudget share;
         private final int slots;
 
-        /** Takes its slots from the share, until {@link #release}. */
+        /** Charges the connection to its user's share of the connection limit, until {@link #release}. */
         Place(String connection, Member details, ByteBudget share) {
             this.member = details.id();
             this.details = details;

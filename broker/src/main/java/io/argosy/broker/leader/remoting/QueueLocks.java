@@ -33,7 +33,7 @@ public final class QueueLocks implements ConsumerLocks {
     /** How long a lock lasts without renewal; the same as in RocketMQ. */
     static final Duration HELD = Duration.ofSeconds(60);
 
-    /** Locks of all consumer groups; each takes about 200 bytes. */
+    /** The maximum number of locks of all consumer groups; each takes about 200 bytes. */
     static final int LOCKS_MAX = 200_000;
 
     /** A lock counts once more for each multiple of this length in its owner's client ID. */
@@ -43,7 +43,7 @@ public final class QueueLocks implements ConsumerLocks {
 
     private record Key(String group, QueueName queue) {}
 
-    /** @param set empty if the leader does not know the member */
+    /** @param set the owner's member set; empty if the leader does not know the member */
     private record Owner(String member, Optional<MemberSet> set, long untilNanos, ByteBudget share) {
 
         int slots() {

@@ -65,7 +65,7 @@ public final class RemotingGroups implements RemotingConsumers {
         this.timers = timers;
     }
 
-    /** On the thread of the timers. */
+    /** Replaces the membership of a consumer group. Runs on the timer thread. */
     void publish(String name, GroupMembership membership) {
         Group group = groups.computeIfAbsent(name, first -> new Group());
         group.membership = membership;

@@ -13,7 +13,7 @@ import java.util.function.ToIntFunction;
  * The queues that were added while one broadcast consumer was connected, and that it has not pulled yet. Such a consumer
  * stores its own offsets, and by default starts a queue at the maximum offset that the broker reports. For an added
  * queue the broker reports the minimum offset instead, so that the consumer does not skip the messages that arrived
- * before its route refresh. Any thread.
+ * before its route refresh. Thread-safe.
  */
 final class AddedQueues {
 
@@ -43,7 +43,7 @@ final class AddedQueues {
         this.clock = clock;
     }
 
-    /** @param queueCount of a topic in this broker group; 0 if the topic does not exist here */
+    /** @param queueCount returns the number of queues of a topic in this broker group; 0 if it has none */
     synchronized void heartbeat(ConsumerMode mode, Set<String> subscribed, ToIntFunction<String> queueCount) {
         Set<String> tracked = mode.getBroadcasting() && ConsumerModes.startsAtEnd(mode) ? subscribed : Set.of();
         topics.keySet().retainAll(tracked);

@@ -18,7 +18,7 @@ final class ConnectedClients {
     final HeartbeatFilters filters = new HeartbeatFilters();
     final Map<ClientName, Sessions> byName = new ConcurrentHashMap<>();
 
-    /** Keyed by the full name of the producer group. */
+    /** The connected producers, by the full name of their producer group. */
     private final Map<String, Set<Sessions>> producers = new ConcurrentHashMap<>();
 
     private final Supplier<Map<String, Set<String>>> openTransactions;

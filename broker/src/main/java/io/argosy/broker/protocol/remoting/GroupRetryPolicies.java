@@ -9,7 +9,7 @@ import java.util.Optional;
 /** Converts the {@code groupRetryPolicy} of {@code mqadmin updateSubGroup} to the retry delays of a consumer group. */
 final class GroupRetryPolicies {
 
-    /** The broker's limit. The last delay applies to all further attempts. */
+    /** The maximum number of retry delays. The last delay applies to all further attempts. */
     private static final int DELAYS_MAX = 64;
 
     private GroupRetryPolicies() {}

@@ -63,9 +63,9 @@ public final class HalfTickets {
     private WaitingMessages.Due next = FIRST;
 
     /**
-     * @param background for reading all open transactions; it may refuse
-     * @param clock for the age of half messages
-     * @param nanoClock monotonic, for the pause between two scans
+     * @param background the executor that runs the scans; it may reject a task
+     * @param clock the clock for the age of half messages
+     * @param nanoClock the monotonic clock for the pause between two scans
      * @param ageMillisMin the age at which a half message gets its first status check
      * @param rowsMax the row budget of one scan; normally {@link #ROWS_MAX}
      */

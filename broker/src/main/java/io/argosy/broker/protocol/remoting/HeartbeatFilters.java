@@ -17,7 +17,7 @@ final class HeartbeatFilters {
 
     private record Member(Object session, Subscription subscription) {}
 
-    /** By the full name of the consumer group. Each list is non-empty and ends with the most recent subscription. */
+    /** The members by full consumer group name. Each list is non-empty and ends with the latest subscription. */
     private final Map<String, List<Member>> members = new HashMap<>();
 
     /** Records a subscription that the leader has authorized. */

@@ -11,7 +11,7 @@ import java.util.List;
 /** Handles the requests with which an orderly remoting consumer locks and unlocks its queues. */
 final class Locks {
 
-    /** The same timeout as the client's. */
+    /** The timeout of a lock request, which equals the client's timeout. */
     private static final Duration PATIENCE = Duration.ofSeconds(1);
 
     private Locks() {}

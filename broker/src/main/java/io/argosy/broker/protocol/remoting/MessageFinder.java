@@ -20,7 +20,7 @@ public interface MessageFinder {
      * Returns a finder whose searches count toward the caller's quotas and wait in the caller's own queue.
      *
      * @param user empty for a client without a valid key
-     * @param address of the client, as {@code host:port}
+     * @param address the address of the client, as {@code host:port}
      */
     default MessageFinder forCaller(String user, String address) {
         return this;

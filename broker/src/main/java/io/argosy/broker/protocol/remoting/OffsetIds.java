@@ -45,7 +45,7 @@ record OffsetIds(TopicNumbers topics, StoreHost storeHost) {
     /** An offset ID: the store host and the position. */
     record Id(HostAddress host, long position) {
 
-        /** Empty unless the text has the form of an offset ID. IDs that producers generate may have it, too. */
+        /** Parses an offset ID; empty if the text has another form. A producer-generated ID may also parse. */
         static Optional<Id> parse(String text) {
             if (!TEXT.matcher(text).matches()) {
                 return Optional.empty();
@@ -62,9 +62,9 @@ record OffsetIds(TopicNumbers topics, StoreHost storeHost) {
     }
 
     /**
-     * Where a message is stored.
+     * The location of a stored message.
      *
-     * @param topic as the client calls it
+     * @param topic the name of the topic, as the client uses it
      */
     record Location(String topic, Place place) {}
 
@@ -74,7 +74,7 @@ record OffsetIds(TopicNumbers topics, StoreHost storeHost) {
         return host(request.connection, Language.supportsIpv6Hosts(request.frame.language(), request.frame.version()));
     }
 
-    /** The advertised address if the client can use it; else the address at which the client has reached this replica. */
+    /** Returns the advertised address if the client can use it, and otherwise the local address of its connection. */
     private HostAddress host(ClassicConnection connection, boolean supportsIpv6) {
         Predicate<HostAddress> usable = address -> supportsIpv6 || !address.isIpv6();
         return storeHost
@@ -90,7 +90,7 @@ record OffsetIds(TopicNumbers topics, StoreHost storeHost) {
                 : HostAddress.NONE;
     }
 
-    /** The ID of a stored message. */
+    /** Returns the offset ID of a stored message. */
     Id of(Request request, String topic, Message message) {
         SystemProperties system = message.getSystemProperties();
         Place place = new Place(StoredForm.isRetry(topic), system.getQueueId(), system.getQueueOffset());
@@ -109,7 +109,7 @@ record OffsetIds(TopicNumbers topics, StoreHost storeHost) {
         return new Id(host(request), issuedPosition(sent.topicNumber(), place));
     }
 
-    /** The ID of a delayed or half message. It finds no message. */
+    /** Returns the offset ID of a delayed or half message. A lookup of this ID finds nothing. */
     Id ofPending(Request request, long ticket) {
         return new Id(host(request), issuedPosition(ticket));
     }

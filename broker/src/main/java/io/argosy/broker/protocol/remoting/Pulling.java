@@ -61,7 +61,7 @@ final class Pulling {
     /** The delay for a retry topic that does not exist yet. A retried message is delayed for longer anyway. */
     private static final long NO_RETRIES_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    /** Keeps a consumer from polling in a tight loop while no replica knows its filter. */
+    /** The delay of a redirect, which prevents a tight polling loop while no replica knows the filter. */
     private static final long REDIRECT_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
     private static final String SQL = "SQL92";

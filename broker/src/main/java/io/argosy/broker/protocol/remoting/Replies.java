@@ -17,7 +17,7 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Passes the reply of one application on to the client that sent the request. Replies are not stored. The requesting
+ * Forwards the reply of one application to the client that sent the request. Replies are not stored. The requesting
  * client has a connection to each replica of the broker group to which {@link ReplyTopics} routes the reply.
  */
 final class Replies {
@@ -74,7 +74,7 @@ final class Replies {
     /**
      * Adds the broker group to a message that expects a reply. A forwarded request keeps its broker group.
      *
-     * @param properties as the producer sent them
+     * @param properties the properties that the producer sent
      */
     static Message withBrokerGroup(Message message, Map<String, String> properties, RouteSource routes) {
         if (!properties.containsKey(Properties.REPLY_TO) || routes.otherGroups().isEmpty()) {

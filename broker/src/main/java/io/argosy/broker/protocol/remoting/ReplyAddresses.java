@@ -36,7 +36,7 @@ final class ReplyAddresses {
     private final BooleanSupplier signs;
 
     /**
-     * @param keys oldest first; there are two while the cluster secret is rotated
+     * @param keys the signing keys, oldest first; there are two while the cluster secret is rotated
      * @param signs whether addresses get a token and need one
      */
     ReplyAddresses(Supplier<List<byte[]>> keys, BooleanSupplier signs) {

@@ -50,7 +50,7 @@ record SendUnpacker(ExpansionLimit expansions) {
     }
 
     /**
-     * Passes on the messages of a batch one by one, after counting them. The layout of a message is: size (4), two
+     * Counts the messages of a batch and gives each to the consumer. The layout of a message is: size (4), two
      * unused numbers (4 each), flag (4), body (4 + n), properties (2 + n).
      *
      * @throws Result.Refused if the batch is malformed or has too many messages, or the sender has exceeded its limit

@@ -22,7 +22,7 @@ final class Senders {
      */
     private Set<Integer> ids = new HashSet<>();
 
-    /** @param first a random start, so that other processes use other sender IDs */
+    /** @param first a random initial sender ID, so that other processes use other sender IDs */
     Senders(long first) {
         newest = first;
         shared = first;

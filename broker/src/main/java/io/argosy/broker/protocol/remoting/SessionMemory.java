@@ -19,16 +19,16 @@ final class SessionMemory {
     /** The memory of a session with its two pending calls. */
     private static final int GROUP_BYTES = 4 << 10;
 
-    /** The objects of one subscription. */
+    /** The estimated memory of the objects of one subscription. */
     private static final int SUBSCRIPTION_BYTES = 256;
 
-    /** A string can take twice its size on the wire. */
+    /** The ratio of the memory of a string to its serialized size, at most. */
     private static final int TEXT_FACTOR = 2;
 
-    /** The client ID is also in the headers of each call. */
+    /** The number of copies of a client ID in memory; the headers of each call contain one. */
     private static final int ID_COPIES = 4;
 
-    /** By client ID of the session. */
+    /** The bytes that are charged for each session, by its client ID. */
     private final Map<String, Long> charged = new HashMap<>();
 
     private Optional<ByteBudget> share = Optional.empty();
@@ -36,7 +36,7 @@ final class SessionMemory {
     /**
      * Reserves memory for all groups of a heartbeat, or for none.
      *
-     * @param from the same share until {@link #releaseAll}
+     * @param from the budget to charge, which must not change until {@link #releaseAll}
      * @throws Result.Refused if the memory is not available
      */
     void reserve(ByteBudget from, String client, Map<String, Settings> byGroup) {

@@ -97,7 +97,7 @@ final class Sessions implements ClientState {
     /** The client's own ID and the user whose key signed its last heartbeat. Messages may arrive before the first one. */
     private volatile Optional<ClientName> whole = Optional.empty();
 
-    /** By client id; guarded by this. */
+    /** The sessions by client ID; guarded by this. */
     private final Map<String, Session> sessions = new HashMap<>();
 
     private final SessionMemory memory = new SessionMemory();
@@ -446,7 +446,7 @@ final class Sessions implements ClientState {
         private volatile ConsumerMode mode = ConsumerMode.getDefaultInstance();
         private volatile SubscriptionVersions versions = new SubscriptionVersions(List.of());
 
-        /** The full name of its producer group. */
+        /** The full name of this session's producer group; empty for a consumer group. */
         private volatile Optional<String> produced = Optional.empty();
 
         // Guarded by this.

@@ -22,7 +22,7 @@ final class SubscriptionVersions {
 
     private final AtomicBoolean asking = new AtomicBoolean();
 
-    /** By topic; guarded by this, because pulls and responses of the client arrive on different threads. */
+    /** The versions by topic. Guarded by this, because pulls and responses arrive on different threads. */
     private final Map<String, Long> versions = new HashMap<>();
 
     /** @param subscriptions the {@code subscriptionDataSet} of a heartbeat */
@@ -35,7 +35,7 @@ final class SubscriptionVersions {
         }
     }
 
-    /** The C++ client sends the number as a string. */
+    /** Returns the version of a subscription. The C++ client sends it as a string. */
     private static long version(Json entry) {
         return entry.text("subVersion")
                 .filter(text -> text.matches("\\d{1,18}"))
@@ -70,7 +70,7 @@ final class SubscriptionVersions {
         versions.merge(topic, version, Math::max);
     }
 
-    /** Returns none for an unusable response: pulls are then rejected until the next heartbeat. */
+    /** Returns the subscriptions in a response. If it is invalid, pulls are rejected until the next heartbeat. */
     private static List<Json> subscriptionsIn(Frame response) {
         if (response.code() != Result.DONE || response.body().size() > Request.TEXT_BYTES_MAX) {
             return List.of();

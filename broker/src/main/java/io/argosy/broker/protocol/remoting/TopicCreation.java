@@ -13,7 +13,7 @@ import java.util.function.Consumer;
  */
 final class TopicCreation {
 
-    /** Shorter than the 6 s for which clients wait. */
+    /** The timeout of the creation, which is shorter than the client's timeout of 6 s. */
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
     private static final int READ_WRITE = 6;
