@@ -65,7 +65,7 @@ final class ArgosyDriver implements Driver {
             "tlsCertificate",
             "tlsKey");
 
-    private static final Duration PATIENCE = Duration.ofSeconds(20);
+    private static final Duration METADATA_TIMEOUT = Duration.ofSeconds(20);
     private static final Duration CLOSE_MAX = Duration.ofSeconds(20);
 
     private final Setup setup;
@@ -80,7 +80,7 @@ final class ArgosyDriver implements Driver {
         }
         this.setup = setup;
         // This client makes only metadata requests, so it can have a long timeout.
-        this.client = client(setup).requestTimeout(PATIENCE).build();
+        this.client = client(setup).requestTimeout(METADATA_TIMEOUT).build();
         this.admin = file(setup, "secretFile").map(secret -> new ArgosyAdmin(client, secret, peerFiles(setup)));
     }
 
@@ -193,10 +193,10 @@ final class ArgosyDriver implements Driver {
                         Compression.valueOf(setup.option("compression", "none").toUpperCase(Locale.ROOT)))
                 .build();
         ProducerSender sender = new ProducerSender(own, producer, kind(), new AtomicInteger());
-        return setup.option("maxBlockMillis", 30_000) == 0 ? sender.knowingRoutes() : sender;
+        return setup.option("maxBlockMillis", 30_000) == 0 ? sender.prefetchingRoutes() : sender;
     }
 
-    private record Telling(Completion completion) implements SendListener {
+    private record CompletionAdapter(Completion completion) implements SendListener {
 
         @Override
         public void stored(SendReceipt receipt) {
@@ -227,7 +227,7 @@ final class ArgosyDriver implements Driver {
                         .thenCompose(Transaction::commitAsync)
                         .whenComplete((done, failure) -> completion.done(1, failure));
             } else {
-                producer.sendAsync(message, new Telling(completion));
+                producer.sendAsync(message, new CompletionAdapter(completion));
             }
         }
 
@@ -246,7 +246,7 @@ final class ArgosyDriver implements Driver {
          * Returns a sender that fetches each topic's route first, because a non-blocking producer would not wait for
          * the route.
          */
-        Sender knowingRoutes() {
+        Sender prefetchingRoutes() {
             Set<String> known = ConcurrentHashMap.newKeySet();
             ProducerSender inner = this;
             return new Sender() {
@@ -404,7 +404,7 @@ final class ArgosyDriver implements Driver {
             return Optional.empty();
         }
         Map<String, Double> metrics =
-                ArgosyMetrics.read(List.of(ports.split(",", -1)).get(leader() - 1));
+                ReplicaMetricsScraper.read(List.of(ports.split(",", -1)).get(leader() - 1));
         return Optional.of(new LogWrites(
                 metrics.getOrDefault("argosy_publish_total", 0.0),
                 metrics.getOrDefault("argosy_publish_bytes_total", 0.0),

@@ -17,17 +17,17 @@ import picocli.CommandLine.Spec;
         },
         mixinStandardHelpOptions = true,
         subcommands = {
-            ProduceCommand.class,
-            ConsumeCommand.class,
-            EndToEndCommand.class,
-            DelayCommand.class,
-            FailoverCommand.class,
-            ManyCommand.class,
-            IdleCommand.class,
-            OverloadCommand.class,
-            MixedCommand.class,
-            LimitsCommand.class,
-            ReportCommand.class
+            BenchProduceCommand.class,
+            BenchConsumeCommand.class,
+            BenchEndToEndCommand.class,
+            BenchDelayCommand.class,
+            BenchFailoverCommand.class,
+            BenchManyQueuesCommand.class,
+            BenchIdleCommand.class,
+            BenchOverloadCommand.class,
+            BenchMixedLoadCommand.class,
+            BenchMachineLimitsCommand.class,
+            BenchReportCommand.class
         },
         footer = "argosy bench produce --size 1024")
 public final class BenchCommand implements Runnable {

@@ -13,9 +13,9 @@ public final class BenchMain {
         }
         // The explicit exit is needed because the clients of other systems leave non-daemon threads running.
         System.exit(new CommandLine(new BenchCommand())
-                .addSubcommand(new PlanCommand())
+                .addSubcommand(new BenchPlanCommand())
                 .addSubcommand(new CompareCommand())
-                .addSubcommand(new WorkerCommand())
+                .addSubcommand(new LoadWorkerCommand())
                 .setCaseInsensitiveEnumValuesAllowed(true)
                 .execute(args));
     }

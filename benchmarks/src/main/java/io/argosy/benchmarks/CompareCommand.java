@@ -1,6 +1,6 @@
 package io.argosy.benchmarks;
 
-import io.argosy.benchmarks.Measurement.Kind;
+import io.argosy.benchmarks.ComparisonResultLine.Kind;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,7 +18,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * {@code compare}: runs a {@link Comparison} for scripts/bench-compare.sh, which documents and checks the options. It
+ * {@code compare}: runs a {@link BrokerComparisonRunner} for scripts/bench-compare.sh, which documents and checks the options. It
  * runs in the root of a checkout, and is not part of {@code argosy}.
  */
 @Command(name = "compare", description = "Runs the published comparison and generates the pages that show it.")
@@ -37,7 +37,7 @@ final class CompareCommand implements Callable<Integer> {
     private String commit = "";
 
     @Option(names = "--parts", split = ",")
-    private List<Comparison.Part> parts = List.of();
+    private List<BrokerComparisonRunner.Part> parts = List.of();
 
     @Option(names = "--baseline")
     private @Nullable Path baseline;
@@ -61,12 +61,12 @@ final class CompareCommand implements Callable<Integer> {
         }
         ComparisonResults results = ComparisonResults.read(resultFile()).latest();
         Path report = directory.resolve("comparison.md");
-        Files.writeString(report, new ComparisonTables(results, Language.ENGLISH).all());
-        System.out.println("\n" + new ComparisonTables(results, Language.ENGLISH).summary());
+        Files.writeString(report, new ComparisonTables(results, DocumentationLanguage.ENGLISH).all());
+        System.out.println("\n" + new ComparisonTables(results, DocumentationLanguage.ENGLISH).summary());
         System.out.println("every round: " + report + ", results: " + resultFile());
         if (publish && results.lines().stream().anyMatch(line -> line.kind() == Kind.ROUND)) {
-            BenchmarkPages.publish(ROOT, results.forPublication());
-            System.out.println("updated " + BenchmarkPages.RESULTS + ", the benchmark pages and the READMEs");
+            BenchmarkDocsGenerator.publish(ROOT, results.forPublication());
+            System.out.println("updated " + BenchmarkDocsGenerator.RESULTS + ", the benchmark pages and the READMEs");
         }
         if (failures > 0) {
             System.err.println(failures + " runs failed; see the logs in " + directory + ", then use --parts to retry");
@@ -77,38 +77,39 @@ final class CompareCommand implements Callable<Integer> {
     private void measure() throws IOException, InterruptedException {
         double scale = timePercent / 100.0;
         Map<String, ComparedSystem> systems = systems(seconds(SETTLE_SECONDS_MAX * scale));
-        record(Kind.MACHINE, ComparisonRow.DISK, Measurement.MACHINE, 0, Map.of(), describeMachine());
-        Callable<Double> disk = () -> DiskLimit.measure(
+        record(Kind.MACHINE, ComparisonRow.DISK, ComparisonResultLine.MACHINE, 0, Map.of(), describeMachine());
+        Callable<Double> disk = () -> DiskWriteBenchmark.measure(
                                 directory,
                                 DISK_WRITE_BYTES,
                                 REPLICAS,
-                                DiskLimit.Place.WRITTEN_BEFORE,
+                                DiskWriteBenchmark.WriteMode.WRITTEN_BEFORE,
                                 seconds(DISK_SECONDS * scale))
                         .writerBytesPerSecond()
                 / 1e6;
         // The script stops the clusters however this process ends, and the clients exit when their input closes.
-        new Comparison(systems, disk, new Comparison.Settings(rounds, scale), this::record).run(parts);
+        new BrokerComparisonRunner(systems, disk, new BrokerComparisonRunner.Settings(rounds, scale), this::record)
+                .run(parts);
     }
 
     private Map<String, ComparedSystem> systems(Duration settleMax) {
         Map<String, String> environment = Map.of("BENCH_WORK", directory.toString());
-        Map<String, LocalSystem.Setup> setups = new HashMap<>();
-        setups.put(Measurement.ARGOSY, setup("argosy", "fsync", environment, "argosy", false));
-        setups.put(Measurement.KAFKA, setup("kafka", "default", environment, "kafka/pids", false));
-        setups.put(Measurement.ROCKETMQ, setup("rocketmq", "dledger", environment, "rocketmq/pids", true));
+        Map<String, LocalBenchmarkCluster.Setup> setups = new HashMap<>();
+        setups.put(ComparisonResultLine.ARGOSY, setup("argosy", "fsync", environment, "argosy", false));
+        setups.put(ComparisonResultLine.KAFKA, setup("kafka", "default", environment, "kafka/pids", false));
+        setups.put(ComparisonResultLine.ROCKETMQ, setup("rocketmq", "dledger", environment, "rocketmq/pids", true));
         if (baseline != null) {
             Map<String, String> other =
                     Map.of("BENCH_WORK", directory.toString(), "BENCH_BASELINE", baseline.toString());
-            setups.put(Measurement.BASELINE, setup("argosy", "fsync", other, "baseline", false));
+            setups.put(ComparisonResultLine.BASELINE, setup("argosy", "fsync", other, "baseline", false));
         }
         Map<String, ComparedSystem> systems = new HashMap<>();
-        setups.forEach((name, setup) -> systems.put(name, new LocalSystem(setup, settleMax)));
+        setups.forEach((name, setup) -> systems.put(name, new LocalBenchmarkCluster(setup, settleMax)));
         return systems;
     }
 
-    private LocalSystem.Setup setup(
+    private LocalBenchmarkCluster.Setup setup(
             String script, String variant, Map<String, String> environment, String pids, boolean suspendWhenIdle) {
-        return new LocalSystem.Setup(
+        return new LocalBenchmarkCluster.Setup(
                 ROOT.resolve("benchmarks/systems/" + script + ".sh"),
                 variant,
                 environment,
@@ -129,7 +130,7 @@ final class CompareCommand implements Callable<Integer> {
         rounded.replaceAll((name, value) -> Math.round(value * 1000) / 1000.0);
         String invocation = started.truncatedTo(ChronoUnit.SECONDS).toString();
         ComparisonResults.append(
-                resultFile(), new Measurement(kind, commit, invocation, row, system, round, rounded, details));
+                resultFile(), new ComparisonResultLine(kind, commit, invocation, row, system, round, rounded, details));
         if (kind == Kind.FAILURE) {
             failures++;
         }

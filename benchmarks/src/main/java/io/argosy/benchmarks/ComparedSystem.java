@@ -3,15 +3,15 @@ package io.argosy.benchmarks;
 import java.io.IOException;
 import java.util.Map;
 
-/** A cluster and its client processes, as a {@link Comparison} uses them. */
+/** A cluster and its client processes, as a {@link BrokerComparisonRunner} uses them. */
 interface ComparedSystem {
 
     /**
      * Runs a request. Starts the cluster and the client first if they are not running.
      *
-     * @return the measured values, keyed by the names in {@link Figures}
+     * @return the measured values, keyed by the names in {@link ComparisonMetricNames}
      */
-    Map<String, Double> run(WorkerRequest request) throws IOException, InterruptedException;
+    Map<String, Double> run(LoadWorkerRequest request) throws IOException, InterruptedException;
 
     /**
      * Waits until the machine is idle and has no dirty pages, so that the next run does not pay for the last one.

@@ -1,7 +1,7 @@
 package io.argosy.benchmarks;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.argosy.benchmarks.Measurement.Kind;
+import io.argosy.benchmarks.ComparisonResultLine.Kind;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /** The lines of a comparison's result file, in the order in which they were written. */
-record ComparisonResults(List<Measurement> lines) {
+record ComparisonResults(List<ComparisonResultLine> lines) {
 
     private static final ObjectMapper MAPPER = new ObjectMapper();
 
@@ -22,22 +22,22 @@ record ComparisonResults(List<Measurement> lines) {
 
     /** Reads a result file, and returns no results if the file is missing. */
     static ComparisonResults read(Path file) throws IOException {
-        List<Measurement> lines = new ArrayList<>();
+        List<ComparisonResultLine> lines = new ArrayList<>();
         if (Files.exists(file)) {
             for (String line : Files.readAllLines(file)) {
-                lines.add(MAPPER.readValue(line, Measurement.class));
+                lines.add(MAPPER.readValue(line, ComparisonResultLine.class));
             }
         }
         return new ComparisonResults(lines);
     }
 
-    static void append(Path file, Measurement line) throws IOException {
-        ResultFolder.append(file, MAPPER.valueToTree(line));
+    static void append(Path file, ComparisonResultLine line) throws IOException {
+        BenchmarkResultFiles.append(file, MAPPER.valueToTree(line));
     }
 
     void write(Path file) throws IOException {
         Files.deleteIfExists(file);
-        for (Measurement line : lines) {
+        for (ComparisonResultLine line : lines) {
             append(file, line);
         }
     }
@@ -47,12 +47,12 @@ record ComparisonResults(List<Measurement> lines) {
      * the latest in a tie. The measured values never influence the choice.
      */
     ComparisonResults latest() {
-        List<Measurement> ofCommit = lines.stream()
+        List<ComparisonResultLine> ofCommit = lines.stream()
                 .filter(line -> line.commit().equals(lines.get(lines.size() - 1).commit()))
                 .toList();
-        List<Measurement> kept = new ArrayList<>();
+        List<ComparisonResultLine> kept = new ArrayList<>();
         for (ComparisonRow row : ComparisonRow.values()) {
-            Map<String, List<Measurement>> invocations = new LinkedHashMap<>();
+            Map<String, List<ComparisonResultLine>> invocations = new LinkedHashMap<>();
             ofCommit.stream()
                     .filter(line -> line.row() == row)
                     .forEach(line -> invocations
@@ -65,19 +65,19 @@ record ComparisonResults(List<Measurement> lines) {
         return new ComparisonResults(kept);
     }
 
-    private static long roundCount(List<Measurement> lines) {
+    private static long roundCount(List<ComparisonResultLine> lines) {
         return lines.stream()
-                .filter(line -> line.kind() == Kind.ROUND && !line.system().equals(Measurement.BASELINE))
+                .filter(line -> line.kind() == Kind.ROUND && !line.system().equals(ComparisonResultLine.BASELINE))
                 .count();
     }
 
     /** Omits the baseline, and the reasons for failures, which can contain local paths. */
     ComparisonResults forPublication() {
         return new ComparisonResults(lines.stream()
-                .filter(line -> !line.system().equals(Measurement.BASELINE))
+                .filter(line -> !line.system().equals(ComparisonResultLine.BASELINE))
                 .map(line -> line.kind() != Kind.FAILURE
                         ? line
-                        : new Measurement(
+                        : new ComparisonResultLine(
                                 line.kind(),
                                 line.commit(),
                                 line.started(),
@@ -89,11 +89,11 @@ record ComparisonResults(List<Measurement> lines) {
                 .toList());
     }
 
-    Optional<Measurement> machine() {
+    Optional<ComparisonResultLine> machine() {
         return lines.stream().filter(line -> line.kind() == Kind.MACHINE).findFirst();
     }
 
-    List<Measurement> of(Kind kind, ComparisonRow row, String system) {
+    List<ComparisonResultLine> of(Kind kind, ComparisonRow row, String system) {
         return lines.stream()
                 .filter(line -> line.kind() == kind
                         && line.row() == row
@@ -102,11 +102,11 @@ record ComparisonResults(List<Measurement> lines) {
     }
 
     /** Returns the median and range of a metric over all rounds, or empty if no round has the metric. */
-    Optional<Summary> summary(ComparisonRow row, String system, String figure) {
+    Optional<MedianAndRange> summary(ComparisonRow row, String system, String figure) {
         List<Double> values = new ArrayList<>();
-        for (Measurement round : of(Kind.ROUND, row, system)) {
+        for (ComparisonResultLine round : of(Kind.ROUND, row, system)) {
             Optional.ofNullable(round.figures().get(figure)).ifPresent(values::add);
         }
-        return values.isEmpty() ? Optional.empty() : Optional.of(Summary.of(values));
+        return values.isEmpty() ? Optional.empty() : Optional.of(MedianAndRange.of(values));
     }
 }

@@ -1,29 +1,29 @@
 package io.argosy.benchmarks;
 
-import static io.argosy.benchmarks.Figures.CLIENT_CPU;
-import static io.argosy.benchmarks.Figures.CPU;
-import static io.argosy.benchmarks.Figures.DEFERRED_CPU;
-import static io.argosy.benchmarks.Figures.DRAIN_RATE;
-import static io.argosy.benchmarks.Figures.FAILURES;
-import static io.argosy.benchmarks.Figures.IO_WAIT;
-import static io.argosy.benchmarks.Figures.OTHERS;
-import static io.argosy.benchmarks.Figures.P50;
-import static io.argosy.benchmarks.Figures.P99;
-import static io.argosy.benchmarks.Figures.RATE;
+import static io.argosy.benchmarks.ComparisonMetricNames.CLIENT_CPU;
+import static io.argosy.benchmarks.ComparisonMetricNames.CPU;
+import static io.argosy.benchmarks.ComparisonMetricNames.DEFERRED_CPU;
+import static io.argosy.benchmarks.ComparisonMetricNames.DRAIN_RATE;
+import static io.argosy.benchmarks.ComparisonMetricNames.FAILURES;
+import static io.argosy.benchmarks.ComparisonMetricNames.IO_WAIT;
+import static io.argosy.benchmarks.ComparisonMetricNames.OTHERS;
+import static io.argosy.benchmarks.ComparisonMetricNames.P50;
+import static io.argosy.benchmarks.ComparisonMetricNames.P99;
+import static io.argosy.benchmarks.ComparisonMetricNames.RATE;
 
 import java.util.List;
 
-/** The workloads of a {@link Comparison}, in the order in which the pages show them. */
+/** The workloads of a {@link BrokerComparisonRunner}, in the order in which the pages show them. */
 enum ComparisonRow {
-    THROUGHPUT_1K(Measurement.KAFKA),
-    THROUGHPUT_100(Measurement.KAFKA),
-    MANY_QUEUES(Measurement.FEW_QUEUES),
-    SINGLE_SENDS(Measurement.ROCKETMQ),
-    LATENCY(Measurement.KAFKA),
-    DRAIN(Measurement.KAFKA),
-    LATENCY_DURING_DRAIN(Measurement.KAFKA),
+    THROUGHPUT_1K(ComparisonResultLine.KAFKA),
+    THROUGHPUT_100(ComparisonResultLine.KAFKA),
+    MANY_QUEUES(ComparisonResultLine.FEW_QUEUES),
+    SINGLE_SENDS(ComparisonResultLine.ROCKETMQ),
+    LATENCY(ComparisonResultLine.KAFKA),
+    DRAIN(ComparisonResultLine.KAFKA),
+    LATENCY_DURING_DRAIN(ComparisonResultLine.KAFKA),
     /** The disk's maximum write throughput, which is reported without a comparison. */
-    DISK(Measurement.MACHINE);
+    DISK(ComparisonResultLine.MACHINE);
 
     private final String reference;
 
@@ -55,7 +55,7 @@ enum ComparisonRow {
             case LATENCY -> List.of(P99, P50, RATE, CPU, FAILURES, IO_WAIT, OTHERS);
             case DRAIN -> List.of(RATE, CPU, CLIENT_CPU, IO_WAIT, OTHERS);
             case LATENCY_DURING_DRAIN -> List.of(P99, P50, RATE, DRAIN_RATE, FAILURES, IO_WAIT, OTHERS);
-            case DISK -> List.of(Figures.DISK);
+            case DISK -> List.of(ComparisonMetricNames.DISK);
         };
     }
 }

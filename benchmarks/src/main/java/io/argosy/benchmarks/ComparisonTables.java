@@ -1,6 +1,6 @@
 package io.argosy.benchmarks;
 
-import io.argosy.benchmarks.Measurement.Kind;
+import io.argosy.benchmarks.ComparisonResultLine.Kind;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -11,13 +11,13 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Formats the results of a {@link Comparison} as Markdown. */
+/** Formats the results of a {@link BrokerComparisonRunner} as Markdown. */
 final class ComparisonTables {
 
     private final ComparisonResults results;
-    private final Language language;
+    private final DocumentationLanguage language;
 
-    ComparisonTables(ComparisonResults results, Language language) {
+    ComparisonTables(ComparisonResults results, DocumentationLanguage language) {
         this.results = results;
         this.language = language;
     }
@@ -36,7 +36,7 @@ final class ComparisonTables {
                 language.pick("Ratio", "比值"))));
         for (ComparisonRow row : ComparisonRow.values()) {
             for (String other : systems(row)) {
-                if (!other.equals(Measurement.ARGOSY)) {
+                if (!other.equals(ComparisonResultLine.ARGOSY)) {
                     row.headline().forEach(figure -> text.append(summaryLine(row, other, figure)));
                 }
             }
@@ -62,7 +62,7 @@ final class ComparisonTables {
     }
 
     private List<String> systems(ComparisonRow row) {
-        return Stream.of(Measurement.ARGOSY, row.reference(), Measurement.BASELINE)
+        return Stream.of(ComparisonResultLine.ARGOSY, row.reference(), ComparisonResultLine.BASELINE)
                 .filter(system -> system.equals(row.reference()) || hasRounds(row, system))
                 .toList();
     }
@@ -72,15 +72,15 @@ final class ComparisonTables {
     }
 
     private String summaryLine(ComparisonRow row, String other, String figure) {
-        Optional<Summary> ours = results.summary(row, Measurement.ARGOSY, figure);
-        Optional<Summary> theirs = results.summary(row, other, figure);
+        Optional<MedianAndRange> ours = results.summary(row, ComparisonResultLine.ARGOSY, figure);
+        Optional<MedianAndRange> theirs = results.summary(row, other, figure);
         String ratio = ours.isPresent() && theirs.isPresent()
                 ? format("%.2f", ours.get().median() / theirs.get().median())
                 : "–";
         return line(List.of(
                 title(row),
                 label(figure),
-                result(row, Measurement.ARGOSY, figure),
+                result(row, ComparisonResultLine.ARGOSY, figure),
                 name(other),
                 result(row, other, figure),
                 ratio));
@@ -89,7 +89,7 @@ final class ComparisonTables {
     /** Formats one result, including the number of failed sends, which a rate or a latency alone would hide. */
     private String result(ComparisonRow row, String system, String figure) {
         double failed = results.of(Kind.ROUND, row, system).stream()
-                .mapToDouble(round -> round.figures().getOrDefault(Figures.FAILURES, 0.0))
+                .mapToDouble(round -> round.figures().getOrDefault(ComparisonMetricNames.FAILURES, 0.0))
                 .sum();
         String note = failed > 0 && figure.equals(row.headline().get(0))
                 ? format(language.pick("; failed sends: %,.0f", "；发送失败 %,.0f 次"), failed)
@@ -101,7 +101,7 @@ final class ComparisonTables {
                 .orElse(language.pick("not measured", "未测量"));
     }
 
-    private String machine(Measurement machine) {
+    private String machine(ComparisonResultLine machine) {
         Map<String, String> details = machine.details();
         return format(
                 language.pick(
@@ -125,7 +125,7 @@ final class ComparisonTables {
         StringBuilder table = new StringBuilder(header(labels));
         StringBuilder notes = new StringBuilder();
         for (String system : systems(row)) {
-            for (Measurement round : results.of(Kind.ROUND, row, system)) {
+            for (ComparisonResultLine round : results.of(Kind.ROUND, row, system)) {
                 table.append(roundLine(
                         row,
                         system,
@@ -137,7 +137,7 @@ final class ComparisonTables {
                         row,
                         system,
                         language.pick("**Median**", "**中位数**"),
-                        figure -> results.summary(row, system, figure).map(Summary::median)));
+                        figure -> results.summary(row, system, figure).map(MedianAndRange::median)));
             }
             notes.append(notes(row, system));
         }
@@ -156,9 +156,9 @@ final class ComparisonTables {
 
     private String notes(ComparisonRow row, String system) {
         StringBuilder text = new StringBuilder();
-        for (Measurement warmUp : results.of(Kind.WARM_UP, row, system)) {
+        for (ComparisonResultLine warmUp : results.of(Kind.WARM_UP, row, system)) {
             text.append(format(
-                    warmUp.figures().getOrDefault(Figures.STABLE, 0.0) > 0
+                    warmUp.figures().getOrDefault(ComparisonMetricNames.STABLE, 0.0) > 0
                             ? language.pick(
                                     "- %s: warmed up for %.0f s, until the CPU time per message stopped falling.\n",
                                     "- %s：预热 %.0f 秒，直到每条消息的 CPU 时间不再下降。\n")
@@ -167,9 +167,9 @@ final class ComparisonTables {
                                             + " falling.\n",
                                     "- %s：预热达到上限 %.0f 秒，每条消息的 CPU 时间仍在下降。\n"),
                     name(system),
-                    warmUp.figures().get(Figures.SECONDS)));
+                    warmUp.figures().get(ComparisonMetricNames.SECONDS)));
         }
-        for (Measurement failure : results.of(Kind.FAILURE, row, system)) {
+        for (ComparisonResultLine failure : results.of(Kind.FAILURE, row, system)) {
             text.append(
                     failure.round() == 0
                             ? format(
@@ -200,37 +200,40 @@ final class ComparisonTables {
 
     private String name(String system) {
         return switch (system) {
-            case Measurement.ARGOSY -> "Argosy";
-            case Measurement.FEW_QUEUES -> language.pick("Argosy, 8 queues", "Argosy，8 个队列");
-            case Measurement.BASELINE -> language.pick("Baseline", "基线");
-            case Measurement.KAFKA -> "Kafka";
-            case Measurement.ROCKETMQ -> "RocketMQ";
-            case Measurement.MACHINE -> language.pick("Disk", "磁盘");
+            case ComparisonResultLine.ARGOSY -> "Argosy";
+            case ComparisonResultLine.FEW_QUEUES -> language.pick("Argosy, 8 queues", "Argosy，8 个队列");
+            case ComparisonResultLine.BASELINE -> language.pick("Baseline", "基线");
+            case ComparisonResultLine.KAFKA -> "Kafka";
+            case ComparisonResultLine.ROCKETMQ -> "RocketMQ";
+            case ComparisonResultLine.MACHINE -> language.pick("Disk", "磁盘");
             default -> throw new IllegalArgumentException("unknown system " + system);
         };
     }
 
     private String label(String figure) {
         return switch (figure) {
-            case Figures.RATE -> language.pick("Messages/s", "消息数/秒");
-            case Figures.CPU -> language.pick("CPU µs/message", "CPU µs/消息");
-            case Figures.CLIENT_CPU -> language.pick("Client's part, µs", "其中客户端，µs");
-            case Figures.DEFERRED_CPU -> language.pick("Deferred CPU µs/message", "延后的 CPU µs/消息");
-            case Figures.P50 -> "p50, ms";
-            case Figures.P99 -> "p99, ms";
-            case Figures.FAILURES -> language.pick("Failed sends", "发送失败数");
-            case Figures.DRAIN_RATE -> language.pick("Messages read/s", "读取的消息数/秒");
-            case Figures.IO_WAIT -> language.pick("I/O wait, %", "I/O 等待，%");
-            case Figures.OTHERS -> language.pick("Other load, %", "其他负载，%");
-            case Figures.DISK -> language.pick("MB/s for each of three writers", "三个写入者各自的 MB/s");
+            case ComparisonMetricNames.RATE -> language.pick("Messages/s", "消息数/秒");
+            case ComparisonMetricNames.CPU -> language.pick("CPU µs/message", "CPU µs/消息");
+            case ComparisonMetricNames.CLIENT_CPU -> language.pick("Client's part, µs", "其中客户端，µs");
+            case ComparisonMetricNames.DEFERRED_CPU -> language.pick("Deferred CPU µs/message", "延后的 CPU µs/消息");
+            case ComparisonMetricNames.P50 -> "p50, ms";
+            case ComparisonMetricNames.P99 -> "p99, ms";
+            case ComparisonMetricNames.FAILURES -> language.pick("Failed sends", "发送失败数");
+            case ComparisonMetricNames.DRAIN_RATE -> language.pick("Messages read/s", "读取的消息数/秒");
+            case ComparisonMetricNames.IO_WAIT -> language.pick("I/O wait, %", "I/O 等待，%");
+            case ComparisonMetricNames.OTHERS -> language.pick("Other load, %", "其他负载，%");
+            case ComparisonMetricNames.DISK -> language.pick("MB/s for each of three writers", "三个写入者各自的 MB/s");
             default -> throw new IllegalArgumentException("unknown figure " + figure);
         };
     }
 
     private static String number(String figure, double value) {
         return switch (figure) {
-            case Figures.RATE, Figures.DRAIN_RATE, Figures.FAILURES, Figures.DISK -> format("%,.0f", value);
-            case Figures.IO_WAIT, Figures.OTHERS -> format("%.1f", value);
+            case ComparisonMetricNames.RATE,
+                    ComparisonMetricNames.DRAIN_RATE,
+                    ComparisonMetricNames.FAILURES,
+                    ComparisonMetricNames.DISK -> format("%,.0f", value);
+            case ComparisonMetricNames.IO_WAIT, ComparisonMetricNames.OTHERS -> format("%.1f", value);
             default -> format(value < 10 ? "%.2f" : "%,.1f", value);
         };
     }

@@ -15,8 +15,8 @@ import java.util.concurrent.atomic.LongAdder;
 import org.HdrHistogram.Histogram;
 
 /**
- * Runs one {@link WorkerRequest} after another in the same JVM, so that the client's code stays compiled between short
- * runs. Results are named by {@link Figures}. Not thread-safe.
+ * Runs one {@link LoadWorkerRequest} after another in the same JVM, so that the client's code stays compiled between short
+ * runs. Results are named by {@link ComparisonMetricNames}. Not thread-safe.
  */
 final class LoadWorker {
 
@@ -39,7 +39,7 @@ final class LoadWorker {
     }
 
     private final DriverFactory factory;
-    private final Meter meter;
+    private final ResourceUsageMeter meter;
     private final Map<Map<String, String>, Driver> drivers = new HashMap<>();
     private final Map<Map<String, String>, Sender> senders = new HashMap<>();
     private final Set<String> topics = new HashSet<>();
@@ -48,18 +48,18 @@ final class LoadWorker {
 
     private Optional<Backlog> backlog = Optional.empty();
 
-    LoadWorker(DriverFactory factory, Meter meter) {
+    LoadWorker(DriverFactory factory, ResourceUsageMeter meter) {
         this.factory = factory;
         this.meter = meter;
     }
 
-    Map<String, Double> run(WorkerRequest request) throws Exception {
+    Map<String, Double> run(LoadWorkerRequest request) throws Exception {
         Workload workload = request.workload().withTopic(request.workload().topic() + topicSuffix);
         return switch (request.action()) {
             case CONNECT -> connect(workload);
             case PRODUCE ->
                 produce(workload, request, deadlineNanos -> {
-                    Pace.until(deadlineNanos);
+                    DeadlineSleeper.until(deadlineNanos);
                     return 0;
                 });
             case PRODUCE_DURING_DRAIN -> produce(workload, request, this::drainRepeatedly);
@@ -79,14 +79,15 @@ final class LoadWorker {
                 if (attempt == CONNECT_ATTEMPTS || !driver(workload).retryable(e)) {
                     throw e;
                 }
-                Pace.seconds(1);
+                DeadlineSleeper.seconds(1);
             }
         }
     }
 
-    private Map<String, Double> produce(Workload workload, WorkerRequest request, Activity activity) throws Exception {
-        Counters counters = new Counters();
-        Load load = Load.start(workload.shape(), List.of(sender(workload)), counters);
+    private Map<String, Double> produce(Workload workload, LoadWorkerRequest request, Activity activity)
+            throws Exception {
+        LoadStatistics counters = new LoadStatistics();
+        LoadGenerator load = LoadGenerator.start(workload.shape(), List.of(sender(workload)), counters);
         try {
             activity.runUntil(after(request.leadInSeconds()));
             counters.takeLatencies();
@@ -99,14 +100,14 @@ final class LoadWorker {
             // Sends that are still in flight can time out, and must not burden the next run.
             load.finish();
             if (latencies.getTotalCount() > 0) {
-                figures.put(Figures.P50, latencies.getValueAtPercentile(50) / 1e6);
-                figures.put(Figures.P99, latencies.getValueAtPercentile(99) / 1e6);
+                figures.put(ComparisonMetricNames.P50, latencies.getValueAtPercentile(50) / 1e6);
+                figures.put(ComparisonMetricNames.P99, latencies.getValueAtPercentile(99) / 1e6);
             }
             if (drained > 0) {
-                figures.put(Figures.DRAIN_RATE, drained / window.seconds);
+                figures.put(ComparisonMetricNames.DRAIN_RATE, drained / window.seconds);
             }
-            figures.put(Figures.MESSAGES, (double) counters.doneCount());
-            figures.put(Figures.FAILURES, (double) counters.failedCount());
+            figures.put(ComparisonMetricNames.MESSAGES, (double) counters.doneCount());
+            figures.put(ComparisonMetricNames.FAILURES, (double) counters.failedCount());
             return figures;
         } finally {
             load.stop();
@@ -116,11 +117,11 @@ final class LoadWorker {
 
     private Map<String, Double> fill(Workload workload, long messages) throws Exception {
         backlog = Optional.empty();
-        Counters counters = new Counters();
-        Load.start(workload.shape().withLimit(messages), List.of(sender(workload)), counters)
+        LoadStatistics counters = new LoadStatistics();
+        LoadGenerator.start(workload.shape().withLimit(messages), List.of(sender(workload)), counters)
                 .awaitLimit();
         backlog = Optional.of(new Backlog(driver(workload), workload.topic(), counters.doneCount()));
-        return Map.of(Figures.MESSAGES, (double) counters.doneCount());
+        return Map.of(ComparisonMetricNames.MESSAGES, (double) counters.doneCount());
     }
 
     /** Measures from the first message to the last, so that the time to connect is excluded. */
@@ -134,7 +135,7 @@ final class LoadWorker {
             Window window = new Window();
             await(received, stored.messages, Long.MAX_VALUE);
             Map<String, Double> figures = window.end(received.sum() - before);
-            figures.put(Figures.MESSAGES, (double) received.sum());
+            figures.put(ComparisonMetricNames.MESSAGES, (double) received.sum());
             return figures;
         }
     }
@@ -158,7 +159,7 @@ final class LoadWorker {
         long progressNanos = startNanos;
         long seen = 0;
         while (seen < count && System.nanoTime() - startNanos < timeoutNanos) {
-            Pace.seconds(POLL_SECONDS);
+            DeadlineSleeper.seconds(POLL_SECONDS);
             long now = received.sum();
             if (now > seen) {
                 seen = now;
@@ -174,7 +175,7 @@ final class LoadWorker {
         closeSenders();
         if (topics.remove(workload.topic())) {
             driver(workload).deleteTopic(workload.topic());
-            Pace.seconds(FILE_DELETION_SECONDS);
+            DeadlineSleeper.seconds(FILE_DELETION_SECONDS);
         }
         return Map.of();
     }
@@ -215,24 +216,26 @@ final class LoadWorker {
 
     /** The measured part of a run. */
     private final class Window {
-        private final ProcStat proc = ProcStat.ofThisMachine();
+        private final ProcStatReader proc = ProcStatReader.ofThisMachine();
         private final double ioWaitBefore = proc.ioWait();
-        private final Meter.Stretch stretch = meter.begin();
+        private final ResourceUsageMeter.OpenInterval stretch = meter.begin();
         private double seconds;
 
         Map<String, Double> end(long messages) {
             if (messages == 0) {
                 throw new IllegalStateException("no message completed in the measured time");
             }
-            Slice slice = stretch.end(messages, 0);
+            MeasurementInterval slice = stretch.end(messages, 0);
             seconds = slice.seconds();
             Map<String, Double> figures = new TreeMap<>();
-            figures.put(Figures.SECONDS, seconds);
-            figures.put(Figures.RATE, slice.rate());
-            figures.put(Figures.CPU, (slice.client() + slice.serversTotal()) * 1e6 / messages);
-            figures.put(Figures.CLIENT_CPU, slice.client() * 1e6 / messages);
-            figures.put(Figures.OTHERS, slice.othersShare() * 100);
-            figures.put(Figures.IO_WAIT, (proc.ioWait() - ioWaitBefore) * 100 / (seconds * slice.processors()));
+            figures.put(ComparisonMetricNames.SECONDS, seconds);
+            figures.put(ComparisonMetricNames.RATE, slice.rate());
+            figures.put(ComparisonMetricNames.CPU, (slice.client() + slice.serversTotal()) * 1e6 / messages);
+            figures.put(ComparisonMetricNames.CLIENT_CPU, slice.client() * 1e6 / messages);
+            figures.put(ComparisonMetricNames.OTHERS, slice.othersShare() * 100);
+            figures.put(
+                    ComparisonMetricNames.IO_WAIT,
+                    (proc.ioWait() - ioWaitBefore) * 100 / (seconds * slice.processors()));
             return figures;
         }
     }

@@ -82,12 +82,12 @@ public final class TlsOptions {
      * The files of a client certificate. This type is separate from the wire module's, because the drivers of other
      * systems run without that module.
      */
-    public record Shown(Path certificateChain, Path key) {}
+    public record ClientCertificate(Path certificateChain, Path key) {}
 
     /** Returns the client certificate to present. */
-    public Optional<Shown> certificate() {
+    public Optional<ClientCertificate> certificate() {
         return file(certificate, "tls-certificate")
-                .flatMap(chain -> file(key, "tls-key").map(its -> new Shown(chain, its)));
+                .flatMap(chain -> file(key, "tls-key").map(its -> new ClientCertificate(chain, its)));
     }
 
     /** Returns why the options are invalid, or empty if they are valid. */

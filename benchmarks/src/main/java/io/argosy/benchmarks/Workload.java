@@ -54,8 +54,8 @@ record Workload(
         return new Workload(driver, options, topic, queues, true, bodyBytes, ratePerSecond, threads, inFlight);
     }
 
-    Load.Shape shape() {
-        Target target = new Target(List.of(topic), queues, everyQueue);
-        return new Load.Shape(target, bodyBytes, ratePerSecond, threads, inFlight, false, 0);
+    LoadGenerator.LoadProfile shape() {
+        TargetTopics target = new TargetTopics(List.of(topic), queues, everyQueue);
+        return new LoadGenerator.LoadProfile(target, bodyBytes, ratePerSecond, threads, inFlight, false, 0);
     }
 }

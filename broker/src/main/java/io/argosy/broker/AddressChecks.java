@@ -1,7 +1,7 @@
 package io.argosy.broker;
 
 import io.argosy.server.config.HostPort;
-import io.argosy.server.doctor.Finding;
+import io.argosy.server.doctor.SystemCheckResult;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
 import java.net.SocketException;
@@ -23,9 +23,9 @@ record AddressChecks(BrokerConfig config) {
      */
     private static final Pattern LOOPBACK = Pattern.compile("localhost|127\\.[\\d.]+|::1");
 
-    List<Finding> all() {
+    List<SystemCheckResult> all() {
         BrokerConfig.Listen listen = config.listen();
-        List<Finding> all = new ArrayList<>(List.of(
+        List<SystemCheckResult> all = new ArrayList<>(List.of(
                 own("client", "clients", listen.client(), ReplicaAddresses::client),
                 own("peer", "the other replicas", listen.peer(), ReplicaAddresses::peer),
                 own("admin", "tools", listen.admin(), ReplicaAddresses::admin)));
@@ -38,7 +38,7 @@ record AddressChecks(BrokerConfig config) {
         return all;
     }
 
-    private Finding own(String port, String who, HostPort listen, Function<ReplicaAddresses, HostPort> part) {
+    private SystemCheckResult own(String port, String who, HostPort listen, Function<ReplicaAddresses, HostPort> part) {
         HostPort told = part.apply(Objects.requireNonNull(config.replicas().get(config.replica())));
         Optional<InetAddress> bound = lookUp(listen);
         Optional<InetAddress> sentTo = lookUp(told);
@@ -51,7 +51,7 @@ record AddressChecks(BrokerConfig config) {
         String name = "set replicas." + config.replica() + "." + port + " to an address of this machine that " + who
                 + " reach" + (port.equals("client") ? ", or advertisedClientAddress" : "");
         String open = "set " + port + ".host: 0.0.0.0";
-        return Finding.fine(port + " address", told + ", listens on " + listen, "one that " + who + " reach")
+        return SystemCheckResult.fine(port + " address", told + ", listens on " + listen, "one that " + who + " reach")
                 .problemIf(
                         !bindsAll && bound.filter(AddressChecks::isHere).isEmpty(),
                         "this machine has no address " + listen.host() + " to listen on",
@@ -84,8 +84,8 @@ record AddressChecks(BrokerConfig config) {
                         name);
     }
 
-    private static Finding other(String check, HostPort address) {
-        return Finding.fine(check, address.toString(), "a host name that can be resolved")
+    private static SystemCheckResult other(String check, HostPort address) {
+        return SystemCheckResult.fine(check, address.toString(), "a host name that can be resolved")
                 .problemIf(
                         lookUp(address).isEmpty(),
                         "the name " + address.host() + " cannot be resolved on this machine",

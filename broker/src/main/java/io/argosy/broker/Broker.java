@@ -1,28 +1,28 @@
 package io.argosy.broker;
 
-import io.argosy.broker.leader.Leading;
-import io.argosy.broker.leader.timer.AskedTransactions;
+import io.argosy.broker.leader.LeaderLayer;
+import io.argosy.broker.leader.timer.TransactionCheckProgress;
 import io.argosy.broker.metrics.BrokerMetrics;
-import io.argosy.broker.metrics.GroupMetrics;
+import io.argosy.broker.metrics.ConsumerGroupMetrics;
 import io.argosy.broker.protocol.admin.AdminListener;
-import io.argosy.broker.protocol.registration.OtherGroups;
-import io.argosy.broker.protocol.registration.Registrar;
-import io.argosy.broker.protocol.rocketmq.ProducerCalls;
+import io.argosy.broker.protocol.registration.BrokerGroupRouteCache;
+import io.argosy.broker.protocol.registration.NameServerRegistrar;
+import io.argosy.broker.protocol.rocketmq.ProducerRpcMethods;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.feature.Feature;
-import io.argosy.broker.state.queue.StoredTotals;
+import io.argosy.broker.state.queue.StoredMessageCounters;
 import io.argosy.broker.state.topic.TopicTable;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.raft.RaftNode;
 import io.argosy.raft.ReplicaId;
-import io.argosy.raft.node.FailureHook;
+import io.argosy.raft.node.FatalErrorHandler;
 import io.argosy.raft.node.RaftServer;
 import io.argosy.raft.storage.Disk;
 import io.argosy.raft.storage.FileSystemDisk;
 import io.argosy.server.config.HostPort;
-import io.argosy.server.ops.Readiness;
-import io.argosy.server.process.Lifecycle;
-import io.argosy.server.process.StartException;
+import io.argosy.server.ops.ReadinessChecks;
+import io.argosy.server.process.ComponentLifecycle;
+import io.argosy.server.process.ServerStartException;
 import io.argosy.wire.name.ResourceNames;
 import java.time.Duration;
 import java.time.Instant;
@@ -45,14 +45,14 @@ public final class Broker implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(Broker.class);
 
     /** The timeout for a task that runs on one of the broker's own threads. */
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final Duration TASK_TIMEOUT = Duration.ofMinutes(2);
 
-    private final Lifecycle lifecycle;
-    private final Replica replica;
+    private final ComponentLifecycle lifecycle;
+    private final ReplicaComponents replica;
     private final RaftServer raft;
-    private final Leading leading;
-    private final Ports ports;
-    private final Housekeeping housekeeping;
+    private final LeaderLayer leading;
+    private final BrokerListeners ports;
+    private final MaintenanceScheduler housekeeping;
     private final HostPort clientAddress;
     private final HostPort opsAddress;
 
@@ -60,9 +60,9 @@ public final class Broker implements AutoCloseable {
      * Starts a broker. If the start fails, nothing is left running.
      *
      * @param failure called when the replica cannot continue; a standalone process halts (D14)
-     * @throws StartException if the start fails; its message says how to fix the problem
+     * @throws ServerStartException if the start fails; its message says how to fix the problem
      */
-    public static Broker start(BrokerConfig config, FailureHook failure) {
+    public static Broker start(BrokerConfig config, FatalErrorHandler failure) {
         return start(config, Duration.ZERO, failure);
     }
 
@@ -70,43 +70,52 @@ public final class Broker implements AutoCloseable {
      * Starts a broker whose clock is already advanced by {@code passed}, to match a group on which {@link #pass} was
      * called.
      */
-    public static Broker start(BrokerConfig config, Duration passed, FailureHook failure) {
-        Ground ground = new Ground(config, InstantSource.system(), failure);
-        ground.clock.pass(passed);
-        return Lifecycle.start(lifecycle -> new Broker(ground, Optional.empty(), new FileSystemDisk(), lifecycle));
+    public static Broker start(BrokerConfig config, Duration passed, FatalErrorHandler failure) {
+        BrokerContext ground = new BrokerContext(config, InstantSource.system(), failure);
+        ground.clock.advance(passed);
+        return ComponentLifecycle.start(
+                lifecycle -> new Broker(ground, Optional.empty(), new FileSystemDisk(), lifecycle));
     }
 
     /** Starts a broker with a disk and a clock into which tests can inject faults. */
-    static Broker start(BrokerConfig config, Disk disk, InstantSource clock, FailureHook failure) {
-        return Lifecycle.start(
-                lifecycle -> new Broker(new Ground(config, clock, failure), Optional.empty(), disk, lifecycle));
+    static Broker start(BrokerConfig config, Disk disk, InstantSource clock, FatalErrorHandler failure) {
+        return ComponentLifecycle.start(
+                lifecycle -> new Broker(new BrokerContext(config, clock, failure), Optional.empty(), disk, lifecycle));
     }
 
     /** Starts a broker whose configuration operators can reload from {@code source}. */
     static Broker start(
-            BrokerConfig config, Reloading.Source source, Disk disk, InstantSource clock, FailureHook failure) {
-        return Lifecycle.start(
-                lifecycle -> new Broker(new Ground(config, clock, failure), Optional.of(source), disk, lifecycle));
+            BrokerConfig config,
+            ConfigReloader.ConfigSource source,
+            Disk disk,
+            InstantSource clock,
+            FatalErrorHandler failure) {
+        return ComponentLifecycle.start(lifecycle ->
+                new Broker(new BrokerContext(config, clock, failure), Optional.of(source), disk, lifecycle));
     }
 
-    /** Starts the components in dependency order. {@link Lifecycle} stops them in reverse order. */
-    private Broker(Ground ground, Optional<Reloading.Source> source, Disk disk, Lifecycle lifecycle) {
+    /** Starts the components in dependency order. {@link ComponentLifecycle} stops them in reverse order. */
+    private Broker(
+            BrokerContext ground,
+            Optional<ConfigReloader.ConfigSource> source,
+            Disk disk,
+            ComponentLifecycle lifecycle) {
         this.lifecycle = lifecycle;
         BrokerConfig config = ground.config;
-        replica = new Replica(ground, disk, lifecycle);
+        replica = new ReplicaComponents(ground, disk, lifecycle);
         leading = replica.leading(lifecycle);
-        ports = new Ports(replica, leading, lifecycle);
+        ports = new BrokerListeners(replica, leading, lifecycle);
         raft = replica.run(ports.plane.relayService(), lifecycle);
-        AskedTransactions askedTransactions =
-                leading.begin(ports.plane.questions()::comeFrom, ProducerCalls::statusCheck, lifecycle);
-        measure(replica, leading);
-        Registration registration = new Registration(replica, leading, ports, lifecycle);
-        AdminListener admin = ports.openForTools(
-                askedTransactions, registration, raft, new Reloading(source, replica, raft), lifecycle);
-        housekeeping = keepHouse(replica, leading, ports, admin, lifecycle);
+        TransactionCheckProgress askedTransactions =
+                leading.begin(ports.plane.statusChecks()::setSource, ProducerRpcMethods::statusCheck, lifecycle);
+        registerMetrics(replica, leading);
+        RegistrationWiring registration = new RegistrationWiring(replica, leading, ports, lifecycle);
+        AdminListener admin = ports.openAdmin(
+                askedTransactions, registration, raft, new ConfigReloader(source, replica, raft), lifecycle);
+        housekeeping = startHousekeeping(replica, leading, ports, admin, lifecycle);
         registration.start();
         ports.openForClients(lifecycle);
-        tellReadiness(replica, ports, registration.registrar, lifecycle);
+        registerReadiness(replica, ports, registration.registrar, lifecycle);
 
         clientAddress = config.listen().client().withPort(ports.plane.port());
         opsAddress = config.listen().ops().withPort(replica.ops.port());
@@ -122,23 +131,23 @@ public final class Broker implements AutoCloseable {
     }
 
     /** Returns the leader layer, for tests. */
-    Leading leading() {
+    LeaderLayer leading() {
         return leading;
     }
 
-    private static void measure(Replica replica, Leading leading) {
+    private static void registerMetrics(ReplicaComponents replica, LeaderLayer leading) {
         BrokerMetrics metrics = replica.metrics;
         ReplicatedState state = replica.state;
         TopicTable topics = state.topics();
-        StoredTotals published = state.published().stored();
-        StoredTotals compact = state.compact().stored();
+        StoredMessageCounters published = state.published().stored();
+        StoredMessageCounters compact = state.compact().stored();
         metrics.total(
                 "argosy.publish", "Messages stored by this replica", () -> published.messages() + compact.messages());
         metrics.total(
                 "argosy.publish.bytes",
                 "Bytes of the entries that held them",
                 () -> published.bytes() + compact.bytes());
-        replica.serverMetrics.beforeScrape(metrics.groups(new GroupMetrics.Sources(
+        replica.serverMetrics.beforeScrape(metrics.groups(new ConsumerGroupMetrics.Sources(
                 state.progress(),
                 id -> topics.topic(id).map(TopicView::name).orElse("deleted"),
                 state.queues()::millisAt,
@@ -148,10 +157,10 @@ public final class Broker implements AutoCloseable {
                                 .mapToLong(queueId -> state.queues().maxOffset(letters.topicId(), queueId))
                                 .sum())
                         .orElse(0L),
-                leading.clients()::groupsWithRefusedFilter,
-                (group, topicId) -> leading.consuming().waiting(group, topicId).isPresent(),
+                leading.clients()::groupsWithInvalidFilter,
+                (group, topicId) -> leading.consuming().backoff(group, topicId).isPresent(),
                 replica.ground.clock)));
-        metrics.waiting(state.waiting(), () -> leading.leadership().view().self(), replica.ground.clock);
+        metrics.waiting(state.pending(), () -> leading.leadership().view().self(), replica.ground.clock);
         metrics.gauge(
                 "argosy.topics.full",
                 "Topics that take no new messages, because they keep old ones for a group",
@@ -159,49 +168,57 @@ public final class Broker implements AutoCloseable {
     }
 
     /** Starts the periodic background tasks. */
-    private static Housekeeping keepHouse(
-            Replica replica, Leading leading, Ports ports, AdminListener admin, Lifecycle lifecycle) {
-        Ground ground = replica.ground;
+    private static MaintenanceScheduler startHousekeeping(
+            ReplicaComponents replica,
+            LeaderLayer leading,
+            BrokerListeners ports,
+            AdminListener admin,
+            ComponentLifecycle lifecycle) {
+        BrokerContext ground = replica.ground;
         Set<ReplicaId> others = new HashSet<>(ground.raftConfig.peers().keySet());
         others.remove(ground.self);
         Runnable sampleLag = replica.metrics.raft(replica.node::status, others);
         Runnable looks = () -> {
             sampleLag.run();
-            replica.clientLimits.look();
-            ground.clientTls.look();
-            ground.credentials.look();
-            leading.look(admin::featureLevel);
-            ports.otherGroups.look();
-            ports.settingsCopies.look();
-            ports.newerSettings.look();
+            replica.clientLimits.enforce();
+            ground.clientTls.reload();
+            ground.credentials.reload();
+            leading.runChecks(admin::featureLevel);
+            ports.otherGroups.closeUnused();
+            ports.settingsCopies.poll();
+            ports.newerSettings.poll();
         };
-        Housekeeping housekeeping = lifecycle.add(
+        MaintenanceScheduler housekeeping = lifecycle.add(
                 "housekeeping",
-                new Housekeeping(
-                        replica.state.machine(), leading.retention(), looks, ground.nanoClock, ground::broken));
+                new MaintenanceScheduler(
+                        replica.state.machine(), leading.retention(), looks, ground.nanoClock, ground::onFatalError));
         housekeeping.start();
         return housekeeping;
     }
 
-    private static void tellReadiness(Replica replica, Ports ports, Registrar registrar, Lifecycle lifecycle) {
-        Readiness readiness = replica.readiness;
+    private static void registerReadiness(
+            ReplicaComponents replica,
+            BrokerListeners ports,
+            NameServerRegistrar registrar,
+            ComponentLifecycle lifecycle) {
+        ReadinessChecks readiness = replica.readiness;
         ReplicaReadiness ready = new ReplicaReadiness(
                 replica.node::status,
                 id -> isMember(replica.otherGroups, id),
-                replica.transport::turnedAway,
+                replica.transport::peerRejection,
                 ports.catchingUp);
         readiness.check("cluster", ports::gone);
         readiness.check("replica", ready::problem);
-        readiness.check("peers", replica.transport::keptOut);
-        readiness.check("name servers", registrar::refusalAtStart);
-        readiness.note("name servers", registrar::refusal);
+        readiness.check("peers", replica.transport::copyRejection);
+        readiness.check("name servers", registrar::rejectionAtStart);
+        readiness.note("name servers", registrar::rejection);
         readiness.note("disk", ready::note);
         readiness.note("other broker groups", ports.joining::problem);
         lifecycle.onStop("readiness", () -> readiness.close("stopping"));
         readiness.open();
     }
 
-    private static boolean isMember(OtherGroups cluster, int id) {
+    private static boolean isMember(BrokerGroupRouteCache cluster, int id) {
         return cluster.own().stream()
                 .flatMap(group -> group.replicas().stream())
                 .anyMatch(replica -> replica.id() == id);
@@ -235,12 +252,12 @@ public final class Broker implements AutoCloseable {
                 config.replica(),
                 replica.readiness.problems().isEmpty(),
                 replica.node.status().leading(),
-                replica.state.features().inForce());
+                replica.state.features().current());
     }
 
     /** Returns whether the group runs at the highest feature level that this version supports. */
     public boolean hasAllFeatures() {
-        return replica.state.features().inForce() == Feature.LEVEL_KNOWN;
+        return replica.state.features().current() == Feature.LEVEL_SUPPORTED;
     }
 
     /**
@@ -248,7 +265,7 @@ public final class Broker implements AutoCloseable {
      * requests keep using real time (docs/adr/0020). Call it with the same duration on every replica of the group.
      */
     public void pass(Duration time) {
-        await(leading.consuming().pass(time, () -> replica.ground.clock.pass(time)));
+        await(leading.consuming().skipTime(time, () -> replica.ground.clock.advance(time)));
     }
 
     /**
@@ -257,12 +274,12 @@ public final class Broker implements AutoCloseable {
      *
      * @return whether all work due at the given time is done; call again until it is
      */
-    public boolean doWhatIsDue(Instant time) {
-        return leading.deliverWhatIsDue(time) && await(housekeeping.deleteWhatIsOld(time));
+    public boolean runDueTasks(Instant time) {
+        return leading.deliverDue(time) && await(housekeeping.deleteWhatIsOld(time));
     }
 
     private static <T> T await(CompletableFuture<T> done) {
-        return done.orTimeout(PATIENCE.toMillis(), TimeUnit.MILLISECONDS).join();
+        return done.orTimeout(TASK_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS).join();
     }
 
     /**

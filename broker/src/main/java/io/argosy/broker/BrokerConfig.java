@@ -4,7 +4,7 @@ import io.argosy.broker.state.topic.TopicDefaults;
 import io.argosy.raft.RaftConfig;
 import io.argosy.raft.ReplicaId;
 import io.argosy.server.config.HostPort;
-import io.argosy.wire.tls.Encryption;
+import io.argosy.wire.tls.ServerTlsConfig;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -17,7 +17,7 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * The configuration of a broker. {@link BrokerKeys} defines the key, default and range of each setting.
+ * The configuration of a broker. {@link BrokerConfigKeys} defines the key, default and range of each setting.
  *
  * @param group the name of the broker group
  * @param replica the ID of this replica in the group
@@ -47,7 +47,7 @@ public record BrokerConfig(
         Path dataFolder,
         Path secretFile,
         List<HostPort> nameServers,
-        Encryption tls,
+        ServerTlsConfig tls,
         int connectionsPerAddress,
         boolean classicClients,
         boolean openToEverybody,
@@ -75,9 +75,12 @@ public record BrokerConfig(
     public record Listen(HostPort client, HostPort peer, HostPort admin, HostPort ops) {}
 
     /** The parts of {@link RaftConfig} that the broker configuration sets. */
-    public record Raft(RaftConfig.Timing timing, RaftConfig.Limits limits, RaftConfig.Storage storage) {
-        public static final Raft DEFAULT =
-                new Raft(RaftConfig.Timing.DEFAULT, RaftConfig.Limits.DEFAULT, RaftConfig.Storage.DEFAULT);
+    public record Raft(
+            RaftConfig.ElectionTiming timing, RaftConfig.ReplicationLimits limits, RaftConfig.StorageConfig storage) {
+        public static final Raft DEFAULT = new Raft(
+                RaftConfig.ElectionTiming.DEFAULT,
+                RaftConfig.ReplicationLimits.DEFAULT,
+                RaftConfig.StorageConfig.DEFAULT);
     }
 
     /**
@@ -105,7 +108,7 @@ public record BrokerConfig(
             throw new IllegalArgumentException("replica " + replica + " is not among " + replicas.keySet());
         }
         return new BrokerConfig(
-                BrokerKeys.GROUP_DEFAULT,
+                BrokerConfigKeys.GROUP_DEFAULT,
                 replica,
                 replicas,
                 Map.of(),
@@ -113,15 +116,15 @@ public record BrokerConfig(
                 dataFolder,
                 secretFile,
                 nameServers,
-                Encryption.DEFAULT,
+                ServerTlsConfig.DEFAULT,
                 0,
                 true,
                 true,
                 Raft.DEFAULT,
                 TopicDefaults.DEFAULT,
                 Memory.DEFAULT,
-                BrokerKeys.REGISTRATION_HEARTBEAT_DEFAULT,
-                BrokerKeys.GROUP_EXPIRY_DEFAULT);
+                BrokerConfigKeys.REGISTRATION_HEARTBEAT_DEFAULT,
+                BrokerConfigKeys.GROUP_EXPIRY_DEFAULT);
     }
 
     /** Returns a copy with another broker group name. */
@@ -140,11 +143,11 @@ public record BrokerConfig(
     }
 
     /** Returns a copy with other TLS settings. */
-    public BrokerConfig withTls(Encryption other) {
+    public BrokerConfig withTls(ServerTlsConfig other) {
         return with(group, listen, other, raft);
     }
 
-    private BrokerConfig with(String newGroup, Listen newListen, Encryption newTls, Raft newRaft) {
+    private BrokerConfig with(String newGroup, Listen newListen, ServerTlsConfig newTls, Raft newRaft) {
         return new BrokerConfig(
                 newGroup,
                 replica,

@@ -1,11 +1,11 @@
 package io.argosy.broker;
 
 import io.argosy.raft.RaftConfig;
-import io.argosy.server.config.Arguments;
 import io.argosy.server.config.ConfigException;
+import io.argosy.server.config.ServerArguments;
 import io.argosy.server.doctor.DiskChecks;
-import io.argosy.server.doctor.Finding;
-import io.argosy.server.doctor.Machine;
+import io.argosy.server.doctor.LinuxSystemInfo;
+import io.argosy.server.doctor.SystemCheckResult;
 import io.argosy.server.doctor.SystemChecks;
 import java.nio.file.Path;
 import java.time.InstantSource;
@@ -35,53 +35,57 @@ public record BrokerDoctor(Path root, Map<String, String> environment) {
      * Runs all checks, which may take several seconds. Without a file, the configuration comes from environment
      * variables.
      */
-    public List<Finding> examine(Optional<Path> configFile) {
-        Machine machine = configFile
-                .map(file -> Machine.at(root).ofServer(COMMANDS, file))
-                .orElse(Machine.at(root));
-        List<Finding> findings = new ArrayList<>(system(machine));
+    public List<SystemCheckResult> examine(Optional<Path> configFile) {
+        LinuxSystemInfo machine = configFile
+                .map(file -> LinuxSystemInfo.at(root).ofServer(COMMANDS, file))
+                .orElse(LinuxSystemInfo.at(root));
+        List<SystemCheckResult> findings = new ArrayList<>(system(machine));
         BrokerConfig config;
         try {
-            config = BrokerKeys.configOf(
-                    new Arguments(configFile, List.of(), true, false, false).load(BrokerKeys.ALL, environment));
+            config = BrokerConfigKeys.configOf(new ServerArguments(configFile, List.of(), true, false, false)
+                    .load(BrokerConfigKeys.ALL, environment));
         } catch (ConfigException e) {
             findings.add(configFile
                     .map(
-                            file -> Finding.fine(CONFIGURATION, file.toString(), STARTS)
+                            file -> SystemCheckResult.fine(CONFIGURATION, file.toString(), STARTS)
                                     .problemIf(
                                             true,
                                             String.join("; ", e.problems()),
                                             "correct the configuration; the disk, addresses and certificates are then checked too"))
-                    .orElse(Finding.unknown(CONFIGURATION, "none: --config adds disk, addresses and keys", STARTS)));
+                    .orElse(SystemCheckResult.unknown(
+                            CONFIGURATION, "none: --config adds disk, addresses and keys", STARTS)));
             return findings;
         }
         DiskChecks disk = new DiskChecks(machine, config.dataFolder());
-        RaftConfig.Storage storage = config.raft().storage();
+        RaftConfig.StorageConfig storage = config.raft().storage();
         findings.addAll(List.of(
                 disk.fileSystem(),
                 disk.scheduler(),
-                disk.room(storage.maxBytes(), storage.segmentBytes()),
+                disk.freeSpace(storage.maxBytes(), storage.segmentBytes()),
                 root.equals(ROOT)
                         ? disk.fsync(config.raft().timing().electionMin().dividedBy(2), System::nanoTime)
-                        : Finding.unknown(DiskChecks.FSYNC, "not measured with --root", "")));
+                        : SystemCheckResult.unknown(DiskChecks.FSYNC, "not measured with --root", "")));
         findings.addAll(new AddressChecks(config).all());
-        findings.addAll(new FileChecks(config, environment, InstantSource.system()).all());
+        findings.addAll(new CredentialFileChecks(config, environment, InstantSource.system()).all());
         return findings;
     }
 
     /**
      * Runs only the checks that need no disk write or DNS lookup, for {@code --check}. Returns one line per problem.
      */
-    List<String> glance(BrokerConfig config) {
-        Machine machine = Machine.at(root);
+    List<String> quickCheck(BrokerConfig config) {
+        LinuxSystemInfo machine = LinuxSystemInfo.at(root);
         DiskChecks disk = new DiskChecks(machine, config.dataFolder());
-        RaftConfig.Storage storage = config.raft().storage();
-        List<Finding> findings = new ArrayList<>(system(machine));
-        findings.addAll(List.of(disk.fileSystem(), disk.room(storage.maxBytes(), storage.segmentBytes())));
-        return findings.stream().filter(Finding::isProblem).map(Finding::line).toList();
+        RaftConfig.StorageConfig storage = config.raft().storage();
+        List<SystemCheckResult> findings = new ArrayList<>(system(machine));
+        findings.addAll(List.of(disk.fileSystem(), disk.freeSpace(storage.maxBytes(), storage.segmentBytes())));
+        return findings.stream()
+                .filter(SystemCheckResult::isProblem)
+                .map(SystemCheckResult::line)
+                .toList();
     }
 
-    private List<Finding> system(Machine machine) {
+    private List<SystemCheckResult> system(LinuxSystemInfo machine) {
         return new SystemChecks(machine, environment.getOrDefault("ARGOSY_JAVA_OPTS", "")).all();
     }
 }

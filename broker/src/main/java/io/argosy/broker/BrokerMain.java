@@ -1,13 +1,13 @@
 package io.argosy.broker;
 
-import io.argosy.raft.node.FailureHook;
+import io.argosy.raft.node.FatalErrorHandler;
 import io.argosy.raft.storage.Disk;
 import io.argosy.raft.storage.FileSystemDisk;
-import io.argosy.server.config.Config;
 import io.argosy.server.config.HostPort;
-import io.argosy.server.config.SecretFile;
-import io.argosy.server.process.ServerProcess;
-import io.argosy.server.process.StartException;
+import io.argosy.server.config.ResolvedConfig;
+import io.argosy.server.config.SecretFileChecker;
+import io.argosy.server.process.ServerLauncher;
+import io.argosy.server.process.ServerStartException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.security.GeneralSecurityException;
@@ -41,28 +41,32 @@ public final class BrokerMain {
         // Threads that own replicated state halt the process themselves. Any other uncaught error ends only its thread.
         Thread.setDefaultUncaughtExceptionHandler((thread, failure) ->
                 log.error("thread terminated by an uncaught error thread={}", thread.getName(), failure));
-        new ServerProcess("broker", BrokerKeys.ALL, config -> {
-                    BrokerConfig bound = BrokerKeys.configOf(config);
+        new ServerLauncher("broker", BrokerConfigKeys.ALL, config -> {
+                    BrokerConfig bound = BrokerConfigKeys.configOf(config);
                     // Load the secret and certificates now, so that --check rejects the same files as a real start.
-                    var unused = new Ground(bound, clock, FailureHook.HALT);
+                    var unused = new BrokerContext(bound, clock, FatalErrorHandler.HALT);
                     List<String> certificates = certificateWarnings(bound);
-                    SecretFile secret = new SecretFile(bound.secretFile(), System.getenv());
-                    return new ServerProcess.Starter() {
+                    SecretFileChecker secret = new SecretFileChecker(bound.secretFile(), System.getenv());
+                    return new ServerLauncher.Starter() {
                         @Override
                         public AutoCloseable start() {
                             return start(() -> config);
                         }
 
                         @Override
-                        public AutoCloseable start(Supplier<Config> again) {
+                        public AutoCloseable start(Supplier<ResolvedConfig> again) {
                             return Broker.start(
-                                    bound, new Reloading.Source(config, again), disk, clock, FailureHook.HALT);
+                                    bound,
+                                    new ConfigReloader.ConfigSource(config, again),
+                                    disk,
+                                    clock,
+                                    FatalErrorHandler.HALT);
                         }
 
                         @Override
                         public List<String> warnings() {
-                            List<String> warnings = new ArrayList<>(BrokerKeys.warnings(config));
-                            BrokerKeys.openByDefault(config).ifPresent(warnings::add);
+                            List<String> warnings = new ArrayList<>(BrokerConfigKeys.warnings(config));
+                            BrokerConfigKeys.openByDefault(config).ifPresent(warnings::add);
                             secret.warning().ifPresent(warnings::add);
                             warnings.addAll(certificates);
                             return warnings;
@@ -74,8 +78,8 @@ public final class BrokerMain {
                         }
 
                         @Override
-                        public List<String> ofMachine() {
-                            return new BrokerDoctor(BrokerDoctor.ROOT, System.getenv()).glance(bound);
+                        public List<String> machineProblems() {
+                            return new BrokerDoctor(BrokerDoctor.ROOT, System.getenv()).quickCheck(bound);
                         }
 
                         @Override
@@ -100,7 +104,7 @@ public final class BrokerMain {
                                     .toList(),
                             self.stream().map(told -> told.client().host()).toList());
         } catch (IOException | GeneralSecurityException e) {
-            throw StartException.badFile("certificates", e);
+            throw ServerStartException.badFile("certificates", e);
         }
     }
 }

@@ -1,7 +1,7 @@
 package io.argosy.broker;
 
+import io.argosy.server.config.ConfigValueType;
 import io.argosy.server.config.HostPort;
-import io.argosy.server.config.ValueType;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -19,13 +19,13 @@ import java.util.stream.Collectors;
  */
 public record ReplicaAddresses(HostPort client, HostPort peer, HostPort admin) {
 
-    private static final ValueType<Integer> ID = ValueType.integer(1, 1023);
+    private static final ConfigValueType<Integer> ID = ConfigValueType.integer(1, 1023);
 
     /**
      * Parses {@code 1.client=host:port,1.peer=host:port,1.admin=host:port,2.client=...}, or the equivalent nested map
      * in a file.
      */
-    static final ValueType<SortedMap<Integer, ReplicaAddresses>> MAP = new ValueType<>(
+    static final ConfigValueType<SortedMap<Integer, ReplicaAddresses>> MAP = new ConfigValueType<>(
             "map",
             "for each replica id (1 to 1023): client, peer and admin = host:port",
             ReplicaAddresses::readAll,
@@ -33,7 +33,7 @@ public record ReplicaAddresses(HostPort client, HostPort peer, HostPort admin) {
 
     private static SortedMap<Integer, ReplicaAddresses> readAll(String text) {
         SortedMap<Integer, Map<String, HostPort>> partsById = new TreeMap<>();
-        for (String part : ValueType.parts(text)) {
+        for (String part : ConfigValueType.parts(text)) {
             int dot = part.indexOf('.');
             int equals = part.indexOf('=');
             if (dot < 0 || equals < dot) {

@@ -17,7 +17,7 @@ record ReplicaReadiness(
         Supplier<RaftStatus> status,
         IntPredicate isMember,
         Supplier<Optional<String>> turnedAway,
-        CatchingUp catchingUp) {
+        StartupCatchUpTracker catchingUp) {
 
     /**
      * Returns a warning if the disk is full. The replica stays ready: it still serves consumers, and forwards sends if

@@ -9,7 +9,7 @@ import io.argosy.proto.v1.ReplaceSettingsRequest;
 import io.argosy.proto.v1.SettingsStamp;
 import io.argosy.proto.v1.SettingsTable;
 import io.argosy.proto.v1.User;
-import io.argosy.wire.access.SecretKeeper;
+import io.argosy.wire.access.UserSecretCipher;
 import io.argosy.wire.auth.ClusterSecret;
 import java.security.SecureRandom;
 import java.util.List;
@@ -22,11 +22,11 @@ final class AccessSettings {
     /** Returns settings with access control on, in which all users have the same secret. */
     static ClusterSettings.Builder withUsers(ClusterSecret clusterSecret, String userSecret, List<User.Builder> users) {
         SecureRandom random = new SecureRandom();
-        SecretKeeper keeper = SecretKeeper.fresh(random);
+        UserSecretCipher keeper = UserSecretCipher.fresh(random);
         ClusterSettings.Builder settings = ClusterSettings.newBuilder()
                 .setAccess(AccessMode.ACCESS_MODE_ON)
-                .addAllLockedKeys(keeper.lockedWith(clusterSecret, random));
-        users.forEach(user -> settings.addUsers(user.addSecrets(keeper.seal(userSecret.getBytes(UTF_8), random))));
+                .addAllLockedKeys(keeper.wrappedWith(clusterSecret, random));
+        users.forEach(user -> settings.addUsers(user.addSecrets(keeper.encrypt(userSecret.getBytes(UTF_8), random))));
         return settings;
     }
 

@@ -4,14 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.MessageLite;
 import io.argosy.broker.api.CallContext;
-import io.argosy.broker.leader.Leading;
-import io.argosy.broker.leader.core.Access;
-import io.argosy.broker.protocol.rocketmq.ClientCalls;
+import io.argosy.broker.leader.LeaderLayer;
+import io.argosy.broker.leader.core.ResourceAuthorizer;
+import io.argosy.broker.protocol.rocketmq.LeaderMethodTable;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.Status;
-import io.argosy.server.process.Lifecycle;
-import io.argosy.wire.access.Right.Resource;
+import io.argosy.server.process.ComponentLifecycle;
+import io.argosy.wire.access.AccessPermission.Resource;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashSet;
@@ -27,7 +27,7 @@ class AccessTest {
     @TempDir
     Path folder;
 
-    private final Lifecycle lifecycle = new Lifecycle();
+    private final ComponentLifecycle lifecycle = new ComponentLifecycle();
 
     @AfterEach
     void stop() {
@@ -36,7 +36,7 @@ class AccessTest {
 
     @Test
     void noCallUsesATopicWithoutTheRightToIt() throws IOException {
-        Leading leading = leading(allBut(Resource.TOPIC));
+        LeaderLayer leading = leading(allBut(Resource.TOPIC));
 
         ClientRequests.CLASSIC_OF_TOPICS.forEach(
                 (method, request) -> expectRefusal(leading, method, request, "topic:orders"));
@@ -47,7 +47,7 @@ class AccessTest {
 
     @Test
     void noCallUsesAConsumerGroupWithoutTheRightToIt() throws IOException {
-        Leading leading = leading(allBut(Resource.GROUP));
+        LeaderLayer leading = leading(allBut(Resource.GROUP));
 
         ClientRequests.OF_TOPICS_AND_GROUPS.forEach(
                 (method, request) -> expectRefusal(leading, method, request, "group:billing"));
@@ -61,18 +61,19 @@ class AccessTest {
         known.addAll(ClientRequests.CLASSIC_OF_TOPICS.keySet());
         known.addAll(ClientRequests.OF_GROUPS.keySet());
 
-        assertThat(ClientCalls.of(leading(Access.OPEN)).keySet()).isEqualTo(known);
+        assertThat(LeaderMethodTable.of(leading(ResourceAuthorizer.OPEN)).keySet())
+                .isEqualTo(known);
     }
 
-    private static Access allBut(Resource refused) {
+    private static ResourceAuthorizer allBut(Resource refused) {
         return (caller, action, resource, name) -> resource != refused;
     }
 
-    private static void expectRefusal(Leading leading, String method, MessageLite request, String what) {
+    private static void expectRefusal(LeaderLayer leading, String method, MessageLite request, String what) {
         LeaderUnderTest.Answer answer = new LeaderUnderTest.Answer();
-        Optional.ofNullable(ClientCalls.of(leading).get(method))
+        Optional.ofNullable(LeaderMethodTable.of(leading).get(method))
                 .orElseThrow()
-                .answers()
+                .handler()
                 .handle(
                         new CallContext("c", "JAVA", "5", "", "grpc-java", Long.MAX_VALUE),
                         request.toByteString(),
@@ -83,7 +84,7 @@ class AccessTest {
     }
 
     /** With the topic. */
-    private Leading leading(Access access) throws IOException {
+    private LeaderLayer leading(ResourceAuthorizer access) throws IOException {
         LoneLeader leader = lifecycle.add("leader", new LoneLeader(access, folder));
         leader.apply(new CreateTopic(1, ClientRequests.TOPIC.getName(), 4, CreateTopic.RETENTION_DEFAULT));
         return leader.leading();

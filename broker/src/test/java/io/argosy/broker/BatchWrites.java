@@ -4,7 +4,7 @@ import io.argosy.broker.api.BatchPublisher;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.Caller;
 import io.argosy.broker.api.Completion;
-import io.argosy.broker.leader.core.Proposals.Outcome;
+import io.argosy.broker.leader.core.CommandProposer.Outcome;
 import java.util.Optional;
 import java.util.function.Consumer;
 
@@ -30,7 +30,7 @@ public final class BatchWrites {
 
             @Override
             public void reject(BrokerError error) {
-                listener.accept(new Outcome.Refused<>(error));
+                listener.accept(new Outcome.Rejected<>(error));
             }
 
             @Override

@@ -4,18 +4,18 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.api.CallContext;
-import io.argosy.broker.leader.core.Access;
-import io.argosy.broker.protocol.rocketmq.ClientCalls;
+import io.argosy.broker.leader.core.ResourceAuthorizer;
+import io.argosy.broker.protocol.rocketmq.LeaderMethodTable;
 import io.argosy.broker.state.command.Command;
-import io.argosy.broker.state.command.ConfigureGroup;
-import io.argosy.broker.state.command.GroupSettings;
+import io.argosy.broker.state.command.ConfigureConsumerGroup;
+import io.argosy.broker.state.command.ConsumerGroupSettings;
 import io.argosy.broker.state.command.RecordConsumers;
 import io.argosy.proto.v1.ConsumerMode;
 import io.argosy.proto.v1.WatchMembersRequest;
 import io.argosy.proto.v2.Resource;
-import io.argosy.raft.Role;
+import io.argosy.raft.RaftRole;
 import io.argosy.raft.RoleChange;
-import io.argosy.wire.access.Identity;
+import io.argosy.wire.access.AuthenticationResult;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -37,11 +37,11 @@ class BroadcastRecordTest {
 
     @BeforeEach
     void start(@TempDir Path folder) throws IOException {
-        leader = new LoneLeader(Access.OPEN, folder, nowNanos::get);
+        leader = new LoneLeader(ResourceAuthorizer.OPEN, folder, nowNanos::get);
         long term = leader.raft().status().term();
-        leader.leading().leadership().roleChanged(new RoleChange(Role.LEADER, term, Optional.empty()));
+        leader.leading().leadership().roleChanged(new RoleChange(RaftRole.LEADER, term, Optional.empty()));
         // The replica serves once it has applied an entry of its term.
-        leader.apply(new ConfigureGroup(1, "g", GroupSettings.NONE));
+        leader.apply(new ConfigureConsumerGroup(1, "g", ConsumerGroupSettings.NONE));
     }
 
     @AfterEach
@@ -93,9 +93,10 @@ class BroadcastRecordTest {
                 .setConnection(connection)
                 .setMode(ConsumerMode.newBuilder().setBroadcasting(true))
                 .build();
-        CallContext context = new CallContext("member", new Identity(user, ""), "", "JAVA", "", "", "", 0, 0);
-        requireNonNull(ClientCalls.of(leader.leading()).get("WatchMembers"))
-                .answers()
+        CallContext context =
+                new CallContext("member", new AuthenticationResult(user, ""), "", "JAVA", "", "", "", 0, 0);
+        requireNonNull(LeaderMethodTable.of(leader.leading()).get("WatchMembers"))
+                .handler()
                 .handle(context, request.toByteString(), new LeaderUnderTest.Answer());
         // The timers have one thread, on which the leader also handles the request.
         CompletableFuture<Boolean> handled = new CompletableFuture<>();
@@ -104,7 +105,7 @@ class BroadcastRecordTest {
     }
 
     private void look() {
-        leader.leading().look(replica -> new CompletableFuture<>());
+        leader.leading().runChecks(replica -> new CompletableFuture<>());
     }
 
     private boolean broadcasts(String group) {

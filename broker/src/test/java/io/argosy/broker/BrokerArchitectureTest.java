@@ -6,7 +6,7 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
-import io.argosy.broker.leader.core.Proposals;
+import io.argosy.broker.leader.core.CommandProposer;
 import java.io.File;
 import java.io.FileInputStream;
 import java.io.FileOutputStream;
@@ -96,7 +96,7 @@ class BrokerArchitectureTest {
                         "leader.share"))
                 .orShould()
                 .dependOnClassesThat()
-                .belongToAnyOf(Proposals.class)
+                .belongToAnyOf(CommandProposer.class)
                 .check(CLASSES);
     }
 

@@ -21,7 +21,7 @@ import io.argosy.proto.v1.ListTopicsRequest;
 import io.argosy.proto.v1.User;
 import io.argosy.server.config.HostPort;
 import io.argosy.server.process.ExitCode;
-import io.argosy.server.process.StartException;
+import io.argosy.server.process.ServerStartException;
 import io.argosy.wire.grpc.PeerEndpoints;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
@@ -164,7 +164,7 @@ final class BrokerClusterTest {
             await().atMost(PATIENCE)
                     .untilAsserted(() -> assertThat(admin.describeReplica(DescribeReplicaRequest.getDefaultInstance())
                                     .getFeatureLevelInForce())
-                            .isEqualTo(Feature.LEVEL_KNOWN));
+                            .isEqualTo(Feature.LEVEL_SUPPORTED));
         }
     }
 
@@ -281,7 +281,8 @@ final class BrokerClusterTest {
 
         assertThatThrownBy(() -> Broker.start(config, (exitCode, cause) -> {}))
                 .isInstanceOfSatisfying(
-                        StartException.class, e -> assertThat(e.exitCode()).isEqualTo(ExitCode.DATA_FOLDER_IN_USE))
+                        ServerStartException.class,
+                        e -> assertThat(e.exitCode()).isEqualTo(ExitCode.DATA_FOLDER_IN_USE))
                 .hasMessageContaining(config.dataFolder().toString())
                 .hasMessageContaining("in use");
     }

@@ -52,7 +52,7 @@ final class BrokerConfigTest {
         assertThat(config.memory()).isEqualTo(BrokerConfig.Memory.DEFAULT);
         assertThat(config.listen().client()).isEqualTo(new HostPort("127.0.0.1", 10911));
         assertThat(addresses(config, 2).admin().port()).isEqualTo(10923);
-        assertThat(config.raft().storage().flush()).isEqualTo(RaftConfig.Flush.FSYNC);
+        assertThat(config.raft().storage().flush()).isEqualTo(RaftConfig.FlushMode.FSYNC);
     }
 
     @Test
@@ -99,8 +99,8 @@ final class BrokerConfigTest {
                 "s",
                 "ARGOSY_REPLICAS",
                 "1.client=a:1,1.peer=a:2,1.admin=a:3");
-        return BrokerKeys.openByDefault(
-                new ConfigSources(Optional.empty(), required, List.of(flags)).load(BrokerKeys.ALL));
+        return BrokerConfigKeys.openByDefault(
+                new ConfigSources(Optional.empty(), required, List.of(flags)).load(BrokerConfigKeys.ALL));
     }
 
     @Test
@@ -108,11 +108,11 @@ final class BrokerConfigTest {
         BrokerConfig file = config(MINIMAL);
         String oneLine = ReplicaAddresses.MAP.write(file.replicas());
 
-        BrokerConfig environment = BrokerKeys.configOf(new ConfigSources(
+        BrokerConfig environment = BrokerConfigKeys.configOf(new ConfigSources(
                         Optional.empty(),
                         Map.of("ARGOSY_REPLICAS", oneLine, "ARGOSY_REPLICA", "2", "ARGOSY_SECRET_FILE", "x"),
                         List.of())
-                .load(BrokerKeys.ALL));
+                .load(BrokerConfigKeys.ALL));
 
         assertThat(environment.replicas()).isEqualTo(file.replicas());
     }
@@ -158,9 +158,9 @@ final class BrokerConfigTest {
     }
 
     private static List<String> warnings(String yaml) {
-        return BrokerKeys.warnings(
+        return BrokerConfigKeys.warnings(
                 new ConfigSources(Optional.of(YamlFile.parse("broker.yaml", yaml)), Map.of(), List.of())
-                        .load(BrokerKeys.ALL));
+                        .load(BrokerConfigKeys.ALL));
     }
 
     @Test
@@ -211,7 +211,8 @@ final class BrokerConfigTest {
     @Test
     void everyKeyIsDocumented() throws Exception {
         String document = Files.readString(DOCUMENT);
-        String expected = ConfigReference.withSection(document, "broker", ConfigReference.markdown(BrokerKeys.ALL));
+        String expected =
+                ConfigReference.withSection(document, "broker", ConfigReference.markdown(BrokerConfigKeys.ALL));
         if (Boolean.getBoolean("docs.rewrite")) {
             Files.writeString(DOCUMENT, expected);
         } else {
@@ -220,8 +221,8 @@ final class BrokerConfigTest {
     }
 
     private static BrokerConfig config(String yaml, String... flags) {
-        return BrokerKeys.configOf(
+        return BrokerConfigKeys.configOf(
                 new ConfigSources(Optional.of(YamlFile.parse("broker.yaml", yaml)), Map.of(), List.of(flags))
-                        .load(BrokerKeys.ALL));
+                        .load(BrokerConfigKeys.ALL));
     }
 }

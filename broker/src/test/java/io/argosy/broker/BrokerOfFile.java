@@ -7,9 +7,9 @@ import io.argosy.namesrv.NamesrvConfig;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.CreateTopicRequest;
 import io.argosy.raft.storage.FileSystemDisk;
-import io.argosy.server.config.Arguments;
-import io.argosy.server.config.Config;
 import io.argosy.server.config.HostPort;
+import io.argosy.server.config.ResolvedConfig;
+import io.argosy.server.config.ServerArguments;
 import io.argosy.wire.auth.ClusterSecret;
 import io.argosy.wire.auth.PeerProver;
 import io.argosy.wire.grpc.PeerEndpoints;
@@ -49,10 +49,10 @@ final class BrokerOfFile implements AutoCloseable {
         secret = ClusterSecret.load(secretFile);
         namesrv = Namesrv.start(NamesrvConfig.local(secretFile));
         write(keys);
-        Config config = read();
+        ResolvedConfig config = read();
         broker = Broker.start(
-                BrokerKeys.configOf(config),
-                new Reloading.Source(config, this::read),
+                BrokerConfigKeys.configOf(config),
+                new ConfigReloader.ConfigSource(config, this::read),
                 new FileSystemDisk(),
                 InstantSource.system(),
                 (exitCode, cause) -> {
@@ -88,9 +88,10 @@ final class BrokerOfFile implements AutoCloseable {
         Files.write(folder.resolve("broker.yaml"), lines);
     }
 
-    private Config read() {
-        return Arguments.parse(List.of("--config", folder.resolve("broker.yaml").toString()))
-                .load(BrokerKeys.ALL, Map.of());
+    private ResolvedConfig read() {
+        return ServerArguments.parse(
+                        List.of("--config", folder.resolve("broker.yaml").toString()))
+                .load(BrokerConfigKeys.ALL, Map.of());
     }
 
     AdminGrpc.AdminBlockingStub admin() {

@@ -74,6 +74,7 @@ final class ComposeFileTest {
         map(environment, MERGED).forEach((name, value) -> variables.put("" + name, "" + value));
         environment.forEach((name, value) -> variables.put("" + name, "" + value));
         variables.remove(MERGED);
-        return BrokerKeys.configOf(new ConfigSources(Optional.empty(), variables, List.of()).load(BrokerKeys.ALL));
+        return BrokerConfigKeys.configOf(
+                new ConfigSources(Optional.empty(), variables, List.of()).load(BrokerConfigKeys.ALL));
     }
 }

@@ -204,7 +204,7 @@ class EveryDoorTest {
         await().atMost(PATIENCE)
                 .until(() -> admin.describeReplica(DescribeReplicaRequest.getDefaultInstance())
                                 .getFeatureLevelInForce()
-                        == Feature.LEVEL_KNOWN);
+                        == Feature.LEVEL_SUPPORTED);
         assertThat(admin.createTopic(CreateTopicRequest.newBuilder()
                                 .setName(TOPIC.getName())
                                 .build())
@@ -520,7 +520,7 @@ class EveryDoorTest {
     static ByteString batch(long producer, long sequence) {
         CompactBatchBuilder batch = new CompactBatchBuilder(new byte[100], "host");
         batch.add(ByteBuffer.wrap(new byte[1]));
-        return ByteString.copyFrom(batch.seal(new CompactBatchBuilder.Labels(0, producer, sequence, 1, 1, 1))
+        return ByteString.copyFrom(batch.seal(new CompactBatchBuilder.HeaderFields(0, producer, sequence, 1, 1, 1))
                 .toByteBuffer());
     }
 

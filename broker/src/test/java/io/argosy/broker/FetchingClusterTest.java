@@ -64,11 +64,11 @@ final class FetchingClusterTest {
 
     @BeforeAll
     static void start() throws Exception {
-        RaftConfig.Limits limits = RaftConfig.Limits.DEFAULT;
+        RaftConfig.ReplicationLimits limits = RaftConfig.ReplicationLimits.DEFAULT;
         cluster = LocalCluster.start(
                 folder,
                 3,
-                new RaftConfig.Limits(
+                new RaftConfig.ReplicationLimits(
                         limits.batchBytesMax(),
                         limits.windowBytes(),
                         limits.uncommittedBytesMax(),
@@ -214,7 +214,7 @@ final class FetchingClusterTest {
         await().atMost(SOON)
                 .until(() -> leader().describeReplica(DescribeReplicaRequest.getDefaultInstance())
                                 .getFeatureLevelInForce()
-                        == Feature.LEVEL_KNOWN);
+                        == Feature.LEVEL_SUPPORTED);
         CreateTopicRequest steps = CreateTopicRequest.newBuilder()
                 .setName("steps")
                 .setQueueCount(2)

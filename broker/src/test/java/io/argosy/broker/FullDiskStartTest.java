@@ -9,7 +9,7 @@ import io.argosy.raft.storage.FileSystemDisk;
 import io.argosy.raft.storage.ForwardingDisk;
 import io.argosy.server.config.HostPort;
 import io.argosy.server.process.ExitCode;
-import io.argosy.server.process.StartException;
+import io.argosy.server.process.ServerStartException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,7 +38,8 @@ final class FullDiskStartTest {
 
         assertThatThrownBy(() -> Broker.start(config, full, InstantSource.system(), (exitCode, cause) -> {}))
                 .isInstanceOfSatisfying(
-                        StartException.class, e -> assertThat(e.exitCode()).isEqualTo(ExitCode.DISK_FULL))
+                        ServerStartException.class,
+                        e -> assertThat(e.exitCode()).isEqualTo(ExitCode.DISK_FULL))
                 .hasMessageContaining(folder.toString())
                 .hasMessageContaining("free space on it, then start the broker again");
     }

@@ -4,14 +4,14 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
-import io.argosy.broker.state.command.ConfigureGroup;
+import io.argosy.broker.state.command.ConfigureConsumerGroup;
 import io.argosy.broker.state.command.ConfigureTopic;
+import io.argosy.broker.state.command.ConsumerGroupSettings;
 import io.argosy.broker.state.command.CreateTopic;
-import io.argosy.broker.state.command.GroupSettings;
-import io.argosy.broker.state.command.RaiseLevel;
+import io.argosy.broker.state.command.FullLogPolicy;
+import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.command.TopicType;
-import io.argosy.broker.state.command.WhenFull;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.Filter;
@@ -35,7 +35,7 @@ import io.argosy.proto.v1.SeekGroupRequest;
 import io.argosy.proto.v1.SettingsStamp;
 import io.argosy.proto.v1.SettingsTable;
 import io.argosy.proto.v1.User;
-import io.argosy.wire.access.SecretKeeper;
+import io.argosy.wire.access.UserSecretCipher;
 import io.argosy.wire.auth.ClusterSecret;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -62,21 +62,21 @@ final class GoldenFeatures {
     }
 
     void store() throws Exception {
-        writer.commit(new RaiseLevel(GoldenWriter.now(), Feature.LEVEL_KNOWN));
+        writer.commit(new RaiseFeatureLevel(GoldenWriter.now(), Feature.LEVEL_SUPPORTED));
         writer.commit(new CreateTopic(
-                GoldenWriter.now(), "steps", 2, GoldenWriter.FOR_EVER, WhenFull.REFUSE, TopicType.FIFO));
+                GoldenWriter.now(), "steps", 2, GoldenWriter.FOR_EVER, FullLogPolicy.REFUSE, TopicType.FIFO));
         for (String topic : List.of("reminders", "payments", "receipts", "ledger", "broken")) {
             writer.commit(new CreateTopic(GoldenWriter.now(), topic, 1, GoldenWriter.FOR_EVER));
         }
         writer.commit(new ConfigureTopic(
-                GoldenWriter.now(), "bills", new TopicSettings(Optional.of(WhenFull.REFUSE), Optional.empty())));
-        writer.commit(new ConfigureGroup(
+                GoldenWriter.now(), "bills", new TopicSettings(Optional.of(FullLogPolicy.REFUSE), Optional.empty())));
+        writer.commit(new ConfigureConsumerGroup(
                 GoldenWriter.now(),
                 "strict",
-                new GroupSettings(
+                new ConsumerGroupSettings(
                         Optional.of(2),
                         Optional.of(List.of(Duration.ofMillis(10))),
-                        Optional.of(GroupSettings.Start.EARLIEST),
+                        Optional.of(ConsumerGroupSettings.StartPosition.EARLIEST),
                         Optional.empty())));
         try (ArgosyClient client =
                         ArgosyClient.builder().endpoints(cluster.endpoints()).build();
@@ -161,14 +161,14 @@ final class GoldenFeatures {
     /** From then on each client must sign, and has rights and quotas. */
     void requireUsers() throws Exception {
         SecureRandom random = new SecureRandom();
-        SecretKeeper keeper = SecretKeeper.fresh(random);
+        UserSecretCipher keeper = UserSecretCipher.fresh(random);
         ClusterSettings settings = ClusterSettings.newBuilder()
                 .setAccess(AccessMode.ACCESS_MODE_ON)
-                .addAllLockedKeys(keeper.lockedWith(ClusterSecret.load(cluster.secretFile), random))
+                .addAllLockedKeys(keeper.wrappedWith(ClusterSecret.load(cluster.secretFile), random))
                 .addUsers(User.newBuilder()
                         .setName(USER)
                         .setSuperuser(true)
-                        .addSecrets(keeper.seal(SECRET.getBytes(UTF_8), random)))
+                        .addSecrets(keeper.encrypt(SECRET.getBytes(UTF_8), random)))
                 .addUsers(User.newBuilder()
                         .setName("purser")
                         .setMessagesIn(1000)
@@ -179,7 +179,7 @@ final class GoldenFeatures {
                         .setTopics(5)
                         .setGroups(6)
                         .setRemotingAdminDisabled(true)
-                        .addSecrets(keeper.seal("another one".getBytes(UTF_8), random)))
+                        .addSecrets(keeper.encrypt("another one".getBytes(UTF_8), random)))
                 .addUsers(User.newBuilder().setName("stowaway").setDisabled(true))
                 .addGrants(grant("purser", GrantedAction.GRANTED_ACTION_PUBLISH, "topic:bills"))
                 .addGrants(grant("purser", GrantedAction.GRANTED_ACTION_SUBSCRIBE, "group:pay*"))

@@ -5,12 +5,12 @@ import static org.awaitility.Awaitility.await;
 
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.command.Command;
-import io.argosy.broker.state.command.RaiseLevel;
+import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.feature.Feature;
-import io.argosy.broker.state.group.GroupViews.QueueView;
-import io.argosy.broker.state.pending.Releases;
-import io.argosy.broker.state.pending.WaitingMessage;
-import io.argosy.broker.state.pending.WaitingMessages;
+import io.argosy.broker.state.group.ConsumerGroupViews.QueueView;
+import io.argosy.broker.state.pending.PendingEnqueueBatcher;
+import io.argosy.broker.state.pending.PendingMessage;
+import io.argosy.broker.state.pending.PendingMessageTable;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.ReceivedMessage;
@@ -19,7 +19,7 @@ import io.argosy.proto.v1.ClusterSettings;
 import io.argosy.proto.v1.RaiseFeaturesRequest;
 import io.argosy.proto.v2.Message;
 import io.argosy.raft.EntryType;
-import io.argosy.raft.RaftConfig.Flush;
+import io.argosy.raft.RaftConfig.FlushMode;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -56,18 +56,18 @@ final class GoldenFoldersTest {
     private static final Instant REOPENED_AT = Instant.parse("2026-12-26T23:00:00Z");
 
     enum Written {
-        LEVEL_1_FSYNC("level-1/fsync", Flush.FSYNC),
-        LEVEL_1_ASYNC("level-1/async", Flush.ASYNC),
-        LEVEL_5("level-5/fsync", Flush.FSYNC),
-        LEVEL_7("level-7/fsync", Flush.FSYNC),
-        LEVEL_10("level-10/fsync", Flush.FSYNC),
-        LEVEL_13("level-13/fsync", Flush.FSYNC),
-        LEVEL_14("level-14/fsync", Flush.FSYNC);
+        LEVEL_1_FSYNC("level-1/fsync", FlushMode.FSYNC),
+        LEVEL_1_ASYNC("level-1/async", FlushMode.ASYNC),
+        LEVEL_5("level-5/fsync", FlushMode.FSYNC),
+        LEVEL_7("level-7/fsync", FlushMode.FSYNC),
+        LEVEL_10("level-10/fsync", FlushMode.FSYNC),
+        LEVEL_13("level-13/fsync", FlushMode.FSYNC),
+        LEVEL_14("level-14/fsync", FlushMode.FSYNC);
 
         private final String name;
-        private final Flush flush;
+        private final FlushMode flush;
 
-        Written(String name, Flush flush) {
+        Written(String name, FlushMode flush) {
             this.name = name;
             this.flush = flush;
         }
@@ -85,7 +85,7 @@ final class GoldenFoldersTest {
                 assertThat(replica.log()).isEqualTo(expected("log-" + id));
                 assertThat(replica.rows()).isEqualTo(expected("rows-" + id));
                 assertThat(stored(replica.view())).isEqualTo(stored(expected("view-" + id)));
-                assertThat(replica.holdsSnapshot()).isEqualTo(written.flush == Flush.ASYNC && id == 3);
+                assertThat(replica.holdsSnapshot()).isEqualTo(written.flush == FlushMode.ASYNC && id == 3);
             }
         }
     }
@@ -108,39 +108,40 @@ final class GoldenFoldersTest {
         unpack(written);
         try (StoppedReplica replica = open(2, written.flush)) {
             replica.view();
-            replica.apply(new RaiseLevel(1, Feature.LEVEL_KNOWN));
+            replica.apply(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
             ReplicatedState state = replica.replicated();
-            List<WaitingMessages.Due> dues = new ArrayList<>();
-            state.waiting().scanHalves(0, Long.MAX_VALUE, dues::add);
-            state.waiting().scan(0, Long.MAX_VALUE, dues::add);
-            List<WaitingMessage> waiting = dues.stream()
-                    .flatMap(due -> state.waiting().find(due.ticket()).stream())
-                    .filter(WaitingMessage::isPending)
+            List<PendingMessageTable.DueTicket> dues = new ArrayList<>();
+            state.pending().scanHalves(0, Long.MAX_VALUE, dues::add);
+            state.pending().scan(0, Long.MAX_VALUE, dues::add);
+            List<PendingMessage> waiting = dues.stream()
+                    .flatMap(due -> state.pending().find(due.ticket()).stream())
+                    .filter(PendingMessage::isPending)
                     .toList();
             List<String> bodies = new ArrayList<>();
-            for (WaitingMessage message : waiting) {
+            for (PendingMessage message : waiting) {
                 bodies.add(Message.parseFrom(message.bytes()).getBody().toStringUtf8());
             }
             long before = state.queues().appended();
 
             for (int times = 0; times < 2; times++) {
-                Releases releases = new Releases(1, (release, messages) -> replica.apply(release));
+                PendingEnqueueBatcher releases =
+                        new PendingEnqueueBatcher(1, (release, messages) -> replica.apply(release));
                 waiting.forEach(releases::add);
-                releases.end();
+                releases.flush();
             }
 
             assertThat(bodies).containsExactly("open", "after PT24H");
             assertThat(state.queues().appended()).isEqualTo(before + 2);
-            assertThat(state.waiting().totals()).isEqualTo(new WaitingMessages.Totals(0, 0));
+            assertThat(state.pending().totals()).isEqualTo(new PendingMessageTable.Totals(0, 0));
         }
     }
 
     @Test
     void level10KeepsLeasesInFlightAndDeletedTopics() throws Exception {
         unpack(Written.LEVEL_10);
-        try (StoppedReplica replica = open(2, Flush.FSYNC)) {
+        try (StoppedReplica replica = open(2, FlushMode.FSYNC)) {
             replica.view();
-            replica.apply(new RaiseLevel(1, Feature.LEVEL_KNOWN));
+            replica.apply(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
             ReplicatedState state = replica.replicated();
 
             assertThat(state.progress().group("parcels-couriers").orElseThrow().queues())
@@ -156,11 +157,11 @@ final class GoldenFoldersTest {
     @Test
     void level13KeepsAckTimeoutsRedrivenMessagesAndTenantLimits() throws Exception {
         unpack(Written.LEVEL_13);
-        try (StoppedReplica replica = open(2, Flush.FSYNC)) {
+        try (StoppedReplica replica = open(2, FlushMode.FSYNC)) {
             List<String> view = replica.view();
             ReplicatedState state = replica.replicated();
 
-            assertThat(state.features().inForce()).isEqualTo(13);
+            assertThat(state.features().current()).isEqualTo(13);
             assertThat(state.progress().settings("clerks").ackTimeout()).contains(GoldenLevel13Features.ACK_TIMEOUT);
             assertThat(view)
                     .filteredOn(line -> line.startsWith("message claims"))
@@ -176,12 +177,12 @@ final class GoldenFoldersTest {
     @Test
     void level14KeepsMultiQueueEntriesOpenIndexRowsAndConsumerRecords() throws Exception {
         unpack(Written.LEVEL_14);
-        try (StoppedReplica replica = open(1, Flush.FSYNC)) {
+        try (StoppedReplica replica = open(1, FlushMode.FSYNC)) {
             assertThat(replica.rows()).as("index journal").anyMatch(row -> row.startsWith("queue-index ffffffff"));
             List<String> view = replica.view();
             ReplicatedState state = replica.replicated();
 
-            assertThat(state.features().inForce()).isEqualTo(14);
+            assertThat(state.features().current()).isEqualTo(14);
             assertThat(replica.entries())
                     .filteredOn(entry -> entry.type() == EntryType.COMMAND)
                     .extracting(entry -> Command.kindOf(entry.payload()))
@@ -198,7 +199,7 @@ final class GoldenFoldersTest {
     void leasedAndDelayedMessagesOfLevel10AreDeliveredWhenTheirTimeHasPassed() throws Exception {
         unpack(Written.LEVEL_10);
         try (LocalCluster cluster = LocalCluster.reopen(
-                        folder, 3, GoldenWriter.storage(Flush.FSYNC), GoldenWriter.disk(), REOPENED_AT);
+                        folder, 3, GoldenWriter.storage(FlushMode.FSYNC), GoldenWriter.disk(), REOPENED_AT);
                 ArgosyClient client = ArgosyClient.builder()
                         .endpoints(cluster.endpoints())
                         .accessKey(GoldenFeatures.USER, GoldenFeatures.SECRET)
@@ -246,7 +247,7 @@ final class GoldenFoldersTest {
     @EnumSource(value = Written.class, names = "LEVEL_1_ASYNC", mode = EnumSource.Mode.EXCLUDE)
     void anOldLogLeadsToTheSameRowsAsBefore(Written written) throws Exception {
         unpack(written);
-        try (StoppedReplica replica = open(2, Flush.FSYNC)) {
+        try (StoppedReplica replica = open(2, FlushMode.FSYNC)) {
             assertThat(GoldenWriter.replayed(replica.entries())).isEqualTo(expected("replayed"));
         }
     }
@@ -296,7 +297,7 @@ final class GoldenFoldersTest {
         });
     }
 
-    private StoppedReplica open(int id, Flush flush) throws IOException {
+    private StoppedReplica open(int id, FlushMode flush) throws IOException {
         return StoppedReplica.open(LocalCluster.dataFolder(folder, id), GoldenWriter.storage(flush));
     }
 

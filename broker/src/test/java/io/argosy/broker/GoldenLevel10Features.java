@@ -6,12 +6,12 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.argosy.broker.api.RecallHandle;
+import io.argosy.broker.state.command.BrokerGroupStage;
 import io.argosy.broker.state.command.ConfigureBrokerGroup;
+import io.argosy.broker.state.command.CopyPendingToStore;
 import io.argosy.broker.state.command.CreateTopic;
-import io.argosy.broker.state.command.Keep;
-import io.argosy.broker.state.command.Stage;
+import io.argosy.broker.state.command.FullLogPolicy;
 import io.argosy.broker.state.command.TopicType;
-import io.argosy.broker.state.command.WhenFull;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.ConsumeResult;
 import io.argosy.client.Message;
@@ -56,7 +56,7 @@ final class GoldenLevel10Features {
             writer.commit(new CreateTopic(GoldenWriter.now(), topic, 1, GoldenWriter.FOR_EVER));
         }
         writer.commit(new CreateTopic(
-                GoldenWriter.now(), "stops", 1, GoldenWriter.FOR_EVER, WhenFull.DELETE_OLDEST, TopicType.FIFO));
+                GoldenWriter.now(), "stops", 1, GoldenWriter.FOR_EVER, FullLogPolicy.DELETE_OLDEST, TopicType.FIFO));
         try (ArgosyClient client = client();
                 Producer producer = client.producer().build()) {
             deleteAndUndelete(client, producer);
@@ -70,8 +70,8 @@ final class GoldenLevel10Features {
             }
         }
         spreadAndShortenRetention();
-        writer.commit(new ConfigureBrokerGroup(GoldenWriter.now(), Stage.LEAVING, 0));
-        writer.commit(new ConfigureBrokerGroup(GoldenWriter.now(), Stage.SERVING, 0));
+        writer.commit(new ConfigureBrokerGroup(GoldenWriter.now(), BrokerGroupStage.LEAVING, 0));
+        writer.commit(new ConfigureBrokerGroup(GoldenWriter.now(), BrokerGroupStage.SERVING, 0));
     }
 
     /**
@@ -175,8 +175,9 @@ final class GoldenLevel10Features {
                 .setBody(ByteString.copyFromUtf8("copied"))
                 .build()
                 .toByteString();
-        writer.commit(
-                new Keep(GoldenWriter.now(), List.of(new Keep.Message(ticket, 0, message.asReadOnlyByteBuffer()))));
+        writer.commit(new CopyPendingToStore(
+                GoldenWriter.now(),
+                List.of(new CopyPendingToStore.Message(ticket, 0, message.asReadOnlyByteBuffer()))));
     }
 
     private void spreadAndShortenRetention() {

@@ -21,10 +21,10 @@ import io.argosy.client.QueueRef;
 import io.argosy.client.ReceivedMessage;
 import io.argosy.client.SimpleConsumer;
 import io.argosy.proto.v2.SystemProperties;
-import io.argosy.raft.Entry;
+import io.argosy.raft.LogEntry;
 import io.argosy.raft.ProposeResult;
 import io.argosy.raft.RaftConfig;
-import io.argosy.raft.RaftConfig.Flush;
+import io.argosy.raft.RaftConfig.FlushMode;
 import io.argosy.raft.ReplicaId;
 import io.argosy.raft.storage.Disk;
 import io.argosy.raft.storage.FileSystemDisk;
@@ -90,8 +90,8 @@ final class GoldenWriter {
         this.folder = folder;
     }
 
-    static RaftConfig.Storage storage(Flush flush) {
-        return new RaftConfig.Storage(flush, 1 << 20, 1L << 30);
+    static RaftConfig.StorageConfig storage(FlushMode flush) {
+        return new RaftConfig.StorageConfig(flush, 1 << 20, 1L << 30);
     }
 
     /** On the machine that wrote the folders, which was not started since: nothing that was not synced is lost. */
@@ -100,7 +100,7 @@ final class GoldenWriter {
     }
 
     public static void main(String[] args) throws Exception {
-        Flush flush = Flush.valueOf(args[0].toUpperCase(Locale.ROOT));
+        FlushMode flush = FlushMode.valueOf(args[0].toUpperCase(Locale.ROOT));
         Path target = Path.of(args[1]);
         if (Files.isDirectory(target)) {
             write(target, flush, args.length > 2 && args[2].equals(FEATURES));
@@ -127,9 +127,10 @@ final class GoldenWriter {
 
     // ---- the group ----
 
-    private static void write(Path folder, Flush flush, boolean features) throws Exception {
+    private static void write(Path folder, FlushMode flush, boolean features) throws Exception {
         Disk disk = disk();
-        LocalCluster cluster = LocalCluster.create(folder, 3, RaftConfig.Limits.DEFAULT, storage(flush), disk);
+        LocalCluster cluster =
+                LocalCluster.create(folder, 3, RaftConfig.ReplicationLimits.DEFAULT, storage(flush), disk);
         GoldenWriter writer = new GoldenWriter(cluster, folder);
         writer.fill();
         GoldenFeatures newer = new GoldenFeatures(writer, cluster);
@@ -141,7 +142,7 @@ final class GoldenWriter {
             new GoldenLevel13Features(writer, cluster).store();
             new GoldenLevel14Features(writer, cluster).store();
         }
-        if (flush == Flush.FSYNC) {
+        if (flush == FlushMode.FSYNC) {
             writer.takeBack(disk);
             writer.consume();
             cluster.stopBroker(1);
@@ -179,7 +180,7 @@ final class GoldenWriter {
         cluster.broker(cluster.awaitLeader())
                 .node()
                 .operations()
-                .prioritise(new ReplicaId(2), 120)
+                .setPriority(new ReplicaId(2), 120)
                 .get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
     }
 
@@ -263,7 +264,7 @@ final class GoldenWriter {
         Thread writing = new Thread(() -> {
             while (!enough.get()) {
                 ByteBuffer payload = new CreateTopic(now(), "hurried", 1, FOR_EVER).encode();
-                cluster.broker(alone).node().propose(payload, Entry.crcOf(payload), result -> {});
+                cluster.broker(alone).node().propose(payload, LogEntry.crcOf(payload), result -> {});
                 sleep(5);
             }
         });
@@ -333,7 +334,7 @@ final class GoldenWriter {
     void commit(Command command) throws Exception {
         CompletableFuture<ProposeResult> done = new CompletableFuture<>();
         ByteBuffer payload = command.encode();
-        cluster.broker(cluster.awaitLeader()).node().propose(payload, Entry.crcOf(payload), done::complete);
+        cluster.broker(cluster.awaitLeader()).node().propose(payload, LogEntry.crcOf(payload), done::complete);
         if (!(done.get(PATIENCE.toSeconds(), TimeUnit.SECONDS) instanceof ProposeResult.Committed)) {
             throw new IllegalStateException(command + ": " + done.get());
         }
@@ -390,7 +391,7 @@ final class GoldenWriter {
 
     // ---- its files and what they say ----
 
-    private static void pack(Path folder, Flush flush, Path target) throws IOException {
+    private static void pack(Path folder, FlushMode flush, Path target) throws IOException {
         Path copy = Files.createTempDirectory("golden-copy");
         List<Path> files = filesOf(folder);
         for (Path file : files) {
@@ -405,7 +406,7 @@ final class GoldenWriter {
                 expected.put("log-" + id, replica.log());
                 expected.put("rows-" + id, replica.rows());
                 expected.put("view-" + id, replica.view());
-                if (id == 2 && flush == Flush.FSYNC) {
+                if (id == 2 && flush == FlushMode.FSYNC) {
                     expected.put("replayed", replayed(replica.entries()));
                 }
             }
@@ -425,7 +426,7 @@ final class GoldenWriter {
     }
 
     /** Rows that the entries lead to from nothing, each applied alone. */
-    static List<String> replayed(List<Entry> entries) {
+    static List<String> replayed(List<LogEntry> entries) {
         InMemoryStateStore store = new InMemoryStateStore();
         ReplicatedState replicated = ReplicatedState.of(store);
         entries.forEach(entry -> replicated.machine().apply(List.of(entry)));

@@ -3,16 +3,16 @@ package io.argosy.broker;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.argosy.broker.api.CallContext;
-import io.argosy.broker.leader.core.Access;
-import io.argosy.broker.leader.core.Proposals;
-import io.argosy.broker.leader.core.TopicUse;
-import io.argosy.broker.leader.publish.OtherPlaces;
-import io.argosy.broker.leader.publish.PublishCompact;
-import io.argosy.broker.leader.publish.SendMessage;
-import io.argosy.broker.leader.publish.TopicDoor;
+import io.argosy.broker.leader.core.CommandProposer;
+import io.argosy.broker.leader.core.ResourceAuthorizer;
+import io.argosy.broker.leader.core.TopicAccessChecker;
+import io.argosy.broker.leader.publish.CompactBatchPublisher;
+import io.argosy.broker.leader.publish.MessagePublisher;
+import io.argosy.broker.leader.publish.PublishTopicResolver;
+import io.argosy.broker.leader.publish.RemoteTopicLocator;
 import io.argosy.broker.leader.publish.WriteGate;
-import io.argosy.broker.leader.retention.Keeping;
-import io.argosy.broker.leader.timer.Delays;
+import io.argosy.broker.leader.retention.PendingMessageMover;
+import io.argosy.broker.leader.timer.DelayedMessagePolicy;
 import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.protocol.rocketmq.ResponseSink;
 import io.argosy.broker.protocol.rocketmq.SendHandler;
@@ -20,27 +20,27 @@ import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.feature.FeatureLevel;
-import io.argosy.broker.state.group.AppliedProgress;
-import io.argosy.broker.state.pending.WaitingBodies;
-import io.argosy.broker.state.pending.WaitingMessages;
-import io.argosy.broker.state.queue.CompactApplier;
+import io.argosy.broker.state.group.ConsumerGroupTable;
+import io.argosy.broker.state.pending.PendingMessageReader;
+import io.argosy.broker.state.pending.PendingMessageTable;
+import io.argosy.broker.state.queue.CompactBatchApplier;
 import io.argosy.broker.state.queue.PublishApplier;
 import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.queue.QueueReader;
 import io.argosy.broker.state.queue.StoredMessage;
-import io.argosy.broker.state.release.ReleaseApplier;
+import io.argosy.broker.state.release.ConditionalEnqueueApplier;
 import io.argosy.broker.state.store.BrokerStateMachine;
 import io.argosy.broker.state.store.StateStore;
+import io.argosy.broker.state.topic.TopicCatalog;
+import io.argosy.broker.state.topic.TopicCatalog.AutoCreate;
 import io.argosy.broker.state.topic.TopicTable;
 import io.argosy.broker.state.topic.TopicView;
-import io.argosy.broker.state.topic.Topics;
-import io.argosy.broker.state.topic.Topics.AutoCreate;
 import io.argosy.proto.v2.SendMessageRequest;
 import io.argosy.proto.v2.SendMessageResponse;
 import io.argosy.proto.v2.Status;
-import io.argosy.raft.Entry;
+import io.argosy.raft.LogEntry;
 import io.argosy.raft.ProposeResult;
-import io.argosy.wire.access.Identity;
+import io.argosy.wire.access.AuthenticationResult;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.time.Instant;
@@ -61,15 +61,15 @@ public final class LeaderUnderTest {
     public final TopicTable topics;
     public final QueueIndex queues;
     public final PublishApplier published;
-    public final CompactApplier compact;
-    public final AppliedProgress progress;
-    public final ReleaseApplier released;
-    public final WaitingMessages waiting;
-    public final WaitingBodies bodies;
+    public final CompactBatchApplier compact;
+    public final ConsumerGroupTable progress;
+    public final ConditionalEnqueueApplier released;
+    public final PendingMessageTable waiting;
+    public final PendingMessageReader bodies;
     public final BrokerStateMachine machine;
     public final SingleNodeRaft raft;
     public final MessageLog messageLog;
-    public final Proposals proposals;
+    public final CommandProposer proposals;
     public final AtomicLong nowMillis = new AtomicLong(1_700_000_000_000L);
     public final InstantSource clock = () -> Instant.ofEpochMilli(nowMillis.get());
 
@@ -88,7 +88,7 @@ public final class LeaderUnderTest {
     }
 
     /** A process that finds this store and this log. */
-    public LeaderUnderTest(StateStore store, List<Entry> log) {
+    public LeaderUnderTest(StateStore store, List<LogEntry> log) {
         this.store = store;
         state = ReplicatedState.of(store);
         features = state.features();
@@ -98,24 +98,24 @@ public final class LeaderUnderTest {
         compact = state.compact();
         progress = state.progress();
         released = state.released();
-        waiting = state.waiting();
+        waiting = state.pending();
         machine = state.machine();
         raft = new SingleNodeRaft(machine, log);
         messageLog = new MessageLog(raft::log);
-        proposals = new Proposals(raft, machine::result);
-        bodies = new WaitingBodies(waiting, messageLog);
+        proposals = new CommandProposer(raft, machine::result);
+        bodies = new PendingMessageReader(waiting, messageLog);
     }
 
     /** Does all its work on the calling thread. */
-    public Keeping keeping() {
-        return new Keeping(proposals, waiting, bodies, Runnable::run, clock);
+    public PendingMessageMover keeping() {
+        return new PendingMessageMover(proposals, waiting, bodies, Runnable::run, clock);
     }
 
     /** Commits and applies the command. */
     public long commit(Command command) {
         long[] index = new long[1];
         ByteBuffer payload = command.encode();
-        raft.propose(payload, Entry.crcOf(payload), result -> index[0] = ((ProposeResult.Committed) result).index());
+        raft.propose(payload, LogEntry.crcOf(payload), result -> index[0] = ((ProposeResult.Committed) result).index());
         return index[0];
     }
 
@@ -133,15 +133,16 @@ public final class LeaderUnderTest {
     public Answer begin(ByteString request) {
         Answer answer = new Answer();
         if (call.isEmpty()) {
-            call = Optional.of(new SendHandler(new SendMessage(
+            call = Optional.of(new SendHandler(new MessagePublisher(
                     proposals,
                     topicDoor(proposals, topics, autoCreate, gate(), clock),
-                    new Delays("g1", features, waiting, () -> true),
+                    new DelayedMessagePolicy("g1", features, waiting, () -> true),
                     clock)));
         }
         call.get()
                 .handle(
-                        new CallContext(CLIENT, new Identity(user, ""), "", language, "5.0.7", "", userAgent, 0, 0),
+                        new CallContext(
+                                CLIENT, new AuthenticationResult(user, ""), "", language, "5.0.7", "", userAgent, 0, 0),
                         request,
                         answer);
         return answer;
@@ -178,12 +179,12 @@ public final class LeaderUnderTest {
     }
 
     /** What takes compact batches. */
-    public PublishCompact publishCompact() {
-        return new PublishCompact(
+    public CompactBatchPublisher publishCompact() {
+        return new CompactBatchPublisher(
                 proposals,
                 topicDoor(proposals, topics, autoCreate, gate(), clock),
                 features,
-                new Delays("g1", features, waiting, () -> true),
+                new DelayedMessagePolicy("g1", features, waiting, () -> true),
                 clock);
     }
 
@@ -209,7 +210,7 @@ public final class LeaderUnderTest {
 
         /** Every response has its status in the same field. */
         @Override
-        public List<ByteString> refusal(Status status) {
+        public List<ByteString> errorResponses(Status status) {
             return List.of(
                     SendMessageResponse.newBuilder().setStatus(status).build().toByteString());
         }
@@ -255,15 +256,19 @@ public final class LeaderUnderTest {
     }
 
     /** Returns the topic resolver of a single broker group without access control. */
-    public static TopicDoor topicDoor(
-            Proposals proposals, TopicTable topics, Topics.AutoCreate autoCreate, WriteGate gate, InstantSource clock) {
-        return new TopicDoor(
+    public static PublishTopicResolver topicDoor(
+            CommandProposer proposals,
+            TopicTable topics,
+            TopicCatalog.AutoCreate autoCreate,
+            WriteGate gate,
+            InstantSource clock) {
+        return new PublishTopicResolver(
                 proposals,
                 topics,
-                new TopicUse(topics, Access.OPEN),
+                new TopicAccessChecker(topics, ResourceAuthorizer.OPEN),
                 autoCreate,
                 CreateTopic.RETENTION_DEFAULT,
-                OtherPlaces.NONE,
+                RemoteTopicLocator.NONE,
                 () -> false,
                 gate,
                 clock);

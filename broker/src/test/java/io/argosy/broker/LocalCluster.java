@@ -12,7 +12,7 @@ import io.argosy.namesrv.NamesrvConfig;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.raft.FreePort;
 import io.argosy.raft.RaftConfig;
-import io.argosy.raft.node.FailureHook;
+import io.argosy.raft.node.FatalErrorHandler;
 import io.argosy.raft.storage.Disk;
 import io.argosy.raft.storage.FileSystemDisk;
 import io.argosy.server.config.HostPort;
@@ -49,8 +49,8 @@ final class LocalCluster implements AutoCloseable {
 
     final Path secretFile;
     private final Path folder;
-    private final RaftConfig.Limits limits;
-    private final RaftConfig.Storage storage;
+    private final RaftConfig.ReplicationLimits limits;
+    private final RaftConfig.StorageConfig storage;
     private final SortedMap<Integer, ReplicaAddresses> addresses = new TreeMap<>();
     private final SortedMap<Integer, Broker> brokers = new TreeMap<>();
     private final Namesrv namesrv;
@@ -59,11 +59,13 @@ final class LocalCluster implements AutoCloseable {
     private int featureLevelMin;
 
     /** Small segments: a fresh one is written with zeros ahead, and a test has several replicas on one disk. */
-    static final RaftConfig.Storage SMALL_SEGMENTS = new RaftConfig.Storage(RaftConfig.Flush.FSYNC, 4 << 20, 1L << 30);
+    static final RaftConfig.StorageConfig SMALL_SEGMENTS =
+            new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 4 << 20, 1L << 30);
 
     private InstantSource clock = InstantSource.system();
 
-    private LocalCluster(Path folder, int replicas, RaftConfig.Limits limits, RaftConfig.Storage storage)
+    private LocalCluster(
+            Path folder, int replicas, RaftConfig.ReplicationLimits limits, RaftConfig.StorageConfig storage)
             throws IOException {
         this.folder = folder;
         this.limits = limits;
@@ -80,13 +82,13 @@ final class LocalCluster implements AutoCloseable {
      * and until then the group refuses what needs it.
      */
     static LocalCluster start(Path folder, int replicas) throws Exception {
-        return start(folder, replicas, RaftConfig.Limits.DEFAULT);
+        return start(folder, replicas, RaftConfig.ReplicationLimits.DEFAULT);
     }
 
-    static LocalCluster start(Path folder, int replicas, RaftConfig.Limits limits) throws Exception {
+    static LocalCluster start(Path folder, int replicas, RaftConfig.ReplicationLimits limits) throws Exception {
         LocalCluster cluster = create(folder, replicas, limits, SMALL_SEGMENTS, new FileSystemDisk());
         try {
-            cluster.featureLevelMin = Feature.LEVEL_KNOWN;
+            cluster.featureLevelMin = Feature.LEVEL_SUPPORTED;
             cluster.awaitLeader();
             return cluster;
         } catch (RuntimeException e) {
@@ -98,7 +100,8 @@ final class LocalCluster implements AutoCloseable {
     /** As {@link #start(Path, int)}, with one replica whose feature level rises no further than to this one. */
     static LocalCluster startHeldAt(Path folder, int level) throws Exception {
         Files.writeString(Files.createDirectories(dataFolder(folder, 1)).resolve("feature-hold"), level + "\n");
-        LocalCluster cluster = create(folder, 1, RaftConfig.Limits.DEFAULT, SMALL_SEGMENTS, new FileSystemDisk());
+        LocalCluster cluster =
+                create(folder, 1, RaftConfig.ReplicationLimits.DEFAULT, SMALL_SEGMENTS, new FileSystemDisk());
         try {
             cluster.featureLevelMin = level;
             cluster.awaitLeader();
@@ -111,7 +114,7 @@ final class LocalCluster implements AutoCloseable {
 
     /** As {@link #start(Path, int)}, with other settings, on another disk, and at whatever feature level. */
     static LocalCluster create(
-            Path folder, int replicas, RaftConfig.Limits limits, RaftConfig.Storage storage, Disk disk)
+            Path folder, int replicas, RaftConfig.ReplicationLimits limits, RaftConfig.StorageConfig storage, Disk disk)
             throws Exception {
         LocalCluster cluster = new LocalCluster(folder, replicas, limits, storage);
         try {
@@ -133,9 +136,9 @@ final class LocalCluster implements AutoCloseable {
      *
      * @param now the time that the replicas' clocks start from
      */
-    static LocalCluster reopen(Path folder, int replicas, RaftConfig.Storage storage, Disk disk, Instant now)
+    static LocalCluster reopen(Path folder, int replicas, RaftConfig.StorageConfig storage, Disk disk, Instant now)
             throws Exception {
-        LocalCluster cluster = new LocalCluster(folder, replicas, RaftConfig.Limits.DEFAULT, storage);
+        LocalCluster cluster = new LocalCluster(folder, replicas, RaftConfig.ReplicationLimits.DEFAULT, storage);
         cluster.clock = InstantSource.offset(InstantSource.system(), Duration.between(Instant.now(), now));
         try {
             cluster.addresses.keySet().forEach(id -> cluster.startBroker(id, disk));
@@ -197,7 +200,7 @@ final class LocalCluster implements AutoCloseable {
                         dataFolder(folder, id),
                         secretFile,
                         List.of(namesrv.registrationAddress()))
-                .withRaft(new BrokerConfig.Raft(RaftConfig.Timing.relaxed(addresses.size()), limits, storage));
+                .withRaft(new BrokerConfig.Raft(RaftConfig.ElectionTiming.relaxed(addresses.size()), limits, storage));
     }
 
     /** So much time has passed for messages, leases and transactions. */
@@ -282,7 +285,7 @@ final class LocalCluster implements AutoCloseable {
         namesrv.close();
     }
 
-    private static final FailureHook FAIL_LOUDLY =
+    private static final FatalErrorHandler FAIL_LOUDLY =
             (exitCode, cause) -> log.error("a replica halted exitCode={}", exitCode, cause);
 
     private static HostPort freeAddress() {

@@ -2,25 +2,25 @@ package io.argosy.broker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.broker.leader.Leading;
-import io.argosy.broker.leader.core.Access;
-import io.argosy.broker.leader.core.Proposals;
-import io.argosy.broker.leader.core.WorkingMemory;
-import io.argosy.broker.leader.publish.OtherPlaces;
-import io.argosy.broker.leader.retention.LogRoom;
+import io.argosy.broker.leader.LeaderLayer;
+import io.argosy.broker.leader.core.CommandProposer;
+import io.argosy.broker.leader.core.LeaderMemoryBudget;
+import io.argosy.broker.leader.core.ResourceAuthorizer;
+import io.argosy.broker.leader.publish.RemoteTopicLocator;
+import io.argosy.broker.leader.retention.LogCapacity;
 import io.argosy.broker.leader.retention.RetentionConfig;
-import io.argosy.broker.leader.upgrade.LevelHold;
+import io.argosy.broker.leader.upgrade.FeatureLevelHold;
 import io.argosy.broker.log.MessageLog;
-import io.argosy.broker.protocol.rocketmq.ScheduledTimers;
+import io.argosy.broker.protocol.rocketmq.SystemTimeScheduler;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.command.Command;
-import io.argosy.broker.state.command.RaiseLevel;
+import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.broker.state.topic.TopicDefaults;
 import io.argosy.raft.ReplicaId;
 import io.argosy.server.listener.ByteBudget;
-import io.argosy.server.process.Lifecycle;
+import io.argosy.server.process.ComponentLifecycle;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -30,20 +30,20 @@ import java.util.function.LongSupplier;
 /** The two lower floors of a broker that is alone in its group, at the newest feature level, without doors. */
 public final class LoneLeader implements AutoCloseable {
 
-    private final Lifecycle lifecycle = new Lifecycle();
+    private final ComponentLifecycle lifecycle = new ComponentLifecycle();
     private final ReplicatedState state = ReplicatedState.of(new InMemoryStateStore());
     private final SingleNodeRaft raft = new SingleNodeRaft(state.machine());
-    private final Leading leading;
+    private final LeaderLayer leading;
 
     /** @param folder for files that the floors need */
-    public LoneLeader(Access access, Path folder) throws IOException {
+    public LoneLeader(ResourceAuthorizer access, Path folder) throws IOException {
         this(access, folder, System::nanoTime);
     }
 
-    LoneLeader(Access access, Path folder, LongSupplier nanoClock) throws IOException {
-        apply(new RaiseLevel(1, Feature.LEVEL_KNOWN));
-        leading = new Leading(
-                new Leading.Parts(
+    LoneLeader(ResourceAuthorizer access, Path folder, LongSupplier nanoClock) throws IOException {
+        apply(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
+        leading = new LeaderLayer(
+                new LeaderLayer.Dependencies(
                         "g1",
                         new ReplicaId(1),
                         raft,
@@ -52,13 +52,13 @@ public final class LoneLeader implements AutoCloseable {
                         access,
                         TopicDefaults.DEFAULT,
                         Duration.ofDays(7),
-                        RetentionConfig.of(LogRoom.fixed(1 << 20), 1 << 20),
-                        lifecycle.add("loops", new ThreadLoops("1", System::nanoTime, AssertionError::new)),
-                        lifecycle.add("timers", new ScheduledTimers("timers")),
+                        RetentionConfig.of(LogCapacity.fixed(1 << 20), 1 << 20),
+                        lifecycle.add("loops", new ThreadedLoopFactory("1", System::nanoTime, AssertionError::new)),
+                        lifecycle.add("timers", new SystemTimeScheduler("timers")),
                         new ByteBudget(1 << 20, Integer.MAX_VALUE),
-                        new WorkingMemory(1 << 20),
-                        OtherPlaces.NONE,
-                        LevelHold.open(folder),
+                        new LeaderMemoryBudget(1 << 20),
+                        RemoteTopicLocator.NONE,
+                        FeatureLevelHold.open(folder),
                         InstantSource.system(),
                         () -> true,
                         nanoClock),
@@ -66,7 +66,7 @@ public final class LoneLeader implements AutoCloseable {
     }
 
     void apply(Command command) {
-        new Proposals(raft, state.machine()::result)
+        new CommandProposer(raft, state.machine()::result)
                 .propose(command, outcome -> assertThat(outcome.isDone()).isTrue());
     }
 
@@ -78,7 +78,7 @@ public final class LoneLeader implements AutoCloseable {
         return raft;
     }
 
-    public Leading leading() {
+    public LeaderLayer leading() {
         return leading;
     }
 

@@ -2,10 +2,10 @@ package io.argosy.broker;
 
 import io.argosy.raft.Membership;
 import io.argosy.raft.RaftNode;
+import io.argosy.raft.RaftRole;
 import io.argosy.raft.RaftStatus;
 import io.argosy.raft.RaftStatus.PeerStatus;
 import io.argosy.raft.ReplicaId;
-import io.argosy.raft.Role;
 import io.argosy.raft.ScrubStatus;
 import java.util.List;
 import java.util.Optional;
@@ -36,7 +36,7 @@ public abstract class LoneRaft implements RaftNode {
                 Optional.of(GROUP),
                 membership,
                 false,
-                leading ? Role.LEADER : Role.FOLLOWER,
+                leading ? RaftRole.LEADER : RaftRole.FOLLOWER,
                 term,
                 leader,
                 Optional.empty(),
@@ -60,12 +60,12 @@ public abstract class LoneRaft implements RaftNode {
     public void scrub(long bytesPerSecond) {}
 
     @Override
-    public ScrubStatus scrubbed() {
+    public ScrubStatus scrubStatus() {
         return ScrubStatus.NONE;
     }
 
     @Override
-    public Operations operations() {
+    public AdminOperations operations() {
         throw new UnsupportedOperationException();
     }
 
@@ -80,7 +80,7 @@ public abstract class LoneRaft implements RaftNode {
     }
 
     @Override
-    public void refusesWrites(boolean refuses) {
+    public void setRejectsWrites(boolean refuses) {
         throw new UnsupportedOperationException();
     }
 

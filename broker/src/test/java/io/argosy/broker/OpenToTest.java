@@ -20,7 +20,7 @@ import io.argosy.proto.v1.SettingsStamp;
 import io.argosy.proto.v1.SettingsTable;
 import io.argosy.proto.v1.User;
 import io.argosy.proto.v2.MessagingServiceGrpc;
-import io.argosy.wire.access.SecretKeeper;
+import io.argosy.wire.access.UserSecretCipher;
 import io.argosy.wire.grpc.PeerEndpoints;
 import io.argosy.wire.protocol.ClientHeaders;
 import io.grpc.Attributes;
@@ -95,13 +95,13 @@ final class OpenToTest {
 
     private void access(AccessMode mode) {
         SecureRandom random = new SecureRandom();
-        SecretKeeper keeper = SecretKeeper.fresh(random);
+        UserSecretCipher keeper = UserSecretCipher.fresh(random);
         ClusterSettings settings = ClusterSettings.newBuilder()
                 .setAccess(mode)
-                .addAllLockedKeys(keeper.lockedWith(one.secret, random))
+                .addAllLockedKeys(keeper.wrappedWith(one.secret, random))
                 .addUsers(User.newBuilder()
                         .setName(Who.WITHOUT_RIGHTS.name())
-                        .addSecrets(keeper.seal(EveryDoorTest.SECRET.getBytes(UTF_8), random)))
+                        .addSecrets(keeper.encrypt(EveryDoorTest.SECRET.getBytes(UTF_8), random)))
                 .build();
         SettingsTable table = SettingsTable.newBuilder()
                 .setStamp(SettingsStamp.newBuilder()
@@ -126,7 +126,7 @@ final class OpenToTest {
 
     private String answer(ManagedChannel channel, MethodDescriptor<?, ?> method, Who who, boolean elsewhere) {
         Metadata headers = EveryDoorTest.headers(who);
-        headers.put(ClientHeaders.ELSEWHERE, Boolean.toString(elsewhere));
+        headers.put(ClientHeaders.REMOTE, Boolean.toString(elsewhere));
         return answer(channel, method, headers);
     }
 

@@ -27,7 +27,7 @@ import io.argosy.proto.v2.TransactionResolution;
 import io.argosy.server.remoting.FrameClient;
 import io.argosy.server.remoting.FrameClient.Reply;
 import io.argosy.server.remoting.FrameClient.Stored;
-import io.argosy.wire.access.SecretKeeper;
+import io.argosy.wire.access.UserSecretCipher;
 import io.argosy.wire.auth.ClusterSecret;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
@@ -81,16 +81,16 @@ class RemotingMessagesTest {
     static void start() throws Exception {
         cluster = LocalCluster.start(folder, 3);
         SecureRandom random = new SecureRandom();
-        SecretKeeper keeper = SecretKeeper.fresh(random);
+        UserSecretCipher keeper = UserSecretCipher.fresh(random);
         ClusterSettings.Builder settings = ClusterSettings.newBuilder()
                 .setAccess(AccessMode.ACCESS_MODE_ON)
                 .addNamespaces("shop")
-                .addAllLockedKeys(keeper.lockedWith(ClusterSecret.load(cluster.secretFile), random));
+                .addAllLockedKeys(keeper.wrappedWith(ClusterSecret.load(cluster.secretFile), random));
         for (User.Builder user : List.of(
                 User.newBuilder().setName("app").setSuperuser(true),
                 User.newBuilder().setName("limited").setSuperuser(true).setBytesIn(1000),
                 User.newBuilder().setName("stranger"))) {
-            settings.addUsers(user.addSecrets(keeper.seal(SECRET.getBytes(UTF_8), random)));
+            settings.addUsers(user.addSecrets(keeper.encrypt(SECRET.getBytes(UTF_8), random)));
         }
         new SharedTable(cluster, 3).replace(settings.build());
         int leader = cluster.awaitLeader();

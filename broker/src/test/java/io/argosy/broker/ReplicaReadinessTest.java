@@ -2,9 +2,9 @@ package io.argosy.broker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.argosy.raft.RaftRole;
 import io.argosy.raft.RaftStatus;
 import io.argosy.raft.ReplicaId;
-import io.argosy.raft.Role;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -23,7 +23,7 @@ final class ReplicaReadinessTest {
             status::get,
             id -> member.get(),
             () -> turnedAway,
-            new CatchingUp(status::get, leader -> CompletableFuture.completedFuture(9L), () -> 0));
+            new StartupCatchUpTracker(status::get, leader -> CompletableFuture.completedFuture(9L), () -> 0));
 
     @Test
     void emptyStoreWaitsForItsGroup() {
@@ -89,7 +89,7 @@ final class ReplicaReadinessTest {
                 group,
                 Optional.empty(),
                 false,
-                Role.FOLLOWER,
+                RaftRole.FOLLOWER,
                 3,
                 leader,
                 Optional.empty(),

@@ -32,7 +32,7 @@ final class SharedTable {
         await().atMost(PATIENCE)
                 .until(() -> admin.describeReplica(DescribeReplicaRequest.getDefaultInstance())
                                 .getFeatureLevelInForce()
-                        == Feature.LEVEL_KNOWN);
+                        == Feature.LEVEL_SUPPORTED);
         ReplaceSettingsRequest request = AccessSettings.replacement(settings, ++version);
         SettingsStamp stamp = request.getTable().getStamp();
         assertThat(admin.replaceSettings(request).getStatus().getCode()).isEqualTo(AdminCode.ADMIN_CODE_OK);

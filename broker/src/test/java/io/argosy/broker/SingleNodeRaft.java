@@ -1,7 +1,7 @@
 package io.argosy.broker;
 
-import io.argosy.raft.Entry;
 import io.argosy.raft.EntryType;
+import io.argosy.raft.LogEntry;
 import io.argosy.raft.Membership;
 import io.argosy.raft.ProposeResult;
 import io.argosy.raft.RaftStatus;
@@ -25,7 +25,7 @@ public final class SingleNodeRaft extends LoneRaft {
     private record Waiting(ByteBuffer payload, int payloadCrc, Consumer<ProposeResult> listener) {}
 
     private final StateMachine stateMachine;
-    private final List<Entry> entries = new ArrayList<>();
+    private final List<LogEntry> entries = new ArrayList<>();
     private final Queue<Waiting> waiting = new ArrayDeque<>();
     private Optional<ProposeResult> refusal = Optional.empty();
     private boolean held;
@@ -33,7 +33,7 @@ public final class SingleNodeRaft extends LoneRaft {
     private boolean applying;
     private boolean cached = true;
     private boolean leading = true;
-    private boolean refusesWrites;
+    private boolean setRejectsWrites;
     private long term = 1;
     private long firstIndex = 1;
     private Optional<Membership> membership = Optional.empty();
@@ -43,10 +43,10 @@ public final class SingleNodeRaft extends LoneRaft {
     }
 
     /** Replays what the state machine does not hold durably. */
-    public SingleNodeRaft(StateMachine stateMachine, List<Entry> log) {
+    public SingleNodeRaft(StateMachine stateMachine, List<LogEntry> log) {
         this.stateMachine = stateMachine;
         entries.addAll(log);
-        List<Entry> replay = log.stream()
+        List<LogEntry> replay = log.stream()
                 .filter(entry -> entry.index() > stateMachine.durableAppliedIndex())
                 .toList();
         if (!replay.isEmpty()) {
@@ -55,7 +55,7 @@ public final class SingleNodeRaft extends LoneRaft {
     }
 
     /** Everything committed so far. */
-    public synchronized List<Entry> entries() {
+    public synchronized List<LogEntry> entries() {
         return List.copyOf(entries);
     }
 
@@ -86,7 +86,7 @@ public final class SingleNodeRaft extends LoneRaft {
     }
 
     /** Takes the log of another replica in place of its own, as after a snapshot; applies nothing. */
-    public synchronized void fetch(List<Entry> log) {
+    public synchronized void fetch(List<LogEntry> log) {
         entries.clear();
         entries.addAll(log);
         firstIndex = log.get(0).index();
@@ -110,7 +110,7 @@ public final class SingleNodeRaft extends LoneRaft {
 
     @Override
     public void propose(ByteBuffer payload, int payloadCrc, Consumer<ProposeResult> listener) {
-        if (Entry.crcOf(payload) != payloadCrc) {
+        if (LogEntry.crcOf(payload) != payloadCrc) {
             throw new IllegalArgumentException("checksum does not fit the payload");
         }
         Optional<ProposeResult> refused;
@@ -143,9 +143,9 @@ public final class SingleNodeRaft extends LoneRaft {
     }
 
     private void commit(Waiting proposal) {
-        Entry entry;
+        LogEntry entry;
         synchronized (this) {
-            entry = Entry.of(
+            entry = LogEntry.of(
                     firstIndex + entries.size(), term, EntryType.COMMAND, proposal.payload, proposal.payloadCrc);
             entries.add(entry);
         }
@@ -167,7 +167,7 @@ public final class SingleNodeRaft extends LoneRaft {
     @Override
     public synchronized RaftStatus status() {
         long last = lastIndex();
-        long bytes = entries.stream().mapToLong(Entry::frameBytes).sum();
+        long bytes = entries.stream().mapToLong(LogEntry::frameBytes).sum();
         return status(
                 leading,
                 term,
@@ -175,7 +175,7 @@ public final class SingleNodeRaft extends LoneRaft {
                 firstIndex,
                 last,
                 bytes,
-                refusesWrites,
+                setRejectsWrites,
                 membership,
                 List.of());
     }
@@ -186,8 +186,8 @@ public final class SingleNodeRaft extends LoneRaft {
     }
 
     @Override
-    public synchronized void refusesWrites(boolean refuses) {
-        refusesWrites = refuses;
+    public synchronized void setRejectsWrites(boolean refuses) {
+        setRejectsWrites = refuses;
     }
 
     @Override
@@ -208,7 +208,7 @@ public final class SingleNodeRaft extends LoneRaft {
         }
 
         @Override
-        public long indexBehind(long bytes) {
+        public long indexAfterBytes(long bytes) {
             synchronized (SingleNodeRaft.this) {
                 long index = firstIndex;
                 for (long left = bytes; left > 0 && index < lastIndex(); index++) {
@@ -219,7 +219,7 @@ public final class SingleNodeRaft extends LoneRaft {
         }
 
         @Override
-        public Optional<Entry> cached(long index) {
+        public Optional<LogEntry> cached(long index) {
             synchronized (SingleNodeRaft.this) {
                 return cached && index > lostUpTo && index >= firstIndex && index <= lastIndex()
                         ? Optional.of(entries.get((int) (index - firstIndex)))
@@ -228,7 +228,7 @@ public final class SingleNodeRaft extends LoneRaft {
         }
 
         @Override
-        public CompletableFuture<List<Entry>> read(long fromIndex, int bytesMax) {
+        public CompletableFuture<List<LogEntry>> read(long fromIndex, int bytesMax) {
             try {
                 return CompletableFuture.completedFuture(readBlocking(fromIndex, bytesMax));
             } catch (TrimmedException e) {
@@ -237,18 +237,18 @@ public final class SingleNodeRaft extends LoneRaft {
         }
 
         @Override
-        public List<Entry> readBlocking(long fromIndex, int bytesMax) {
+        public List<LogEntry> readBlocking(long fromIndex, int bytesMax) {
             synchronized (SingleNodeRaft.this) {
                 if (fromIndex < firstIndex) {
                     throw new TrimmedException("entry " + fromIndex + " is below " + firstIndex);
                 }
                 if (fromIndex <= lostUpTo) {
-                    throw new DamagedEntryException("entry " + fromIndex + " is damaged");
+                    throw new CorruptEntryException("entry " + fromIndex + " is damaged");
                 }
-                List<Entry> read = new ArrayList<>();
+                List<LogEntry> read = new ArrayList<>();
                 long bytes = 0;
                 for (long i = fromIndex; i <= lastIndex() && (read.isEmpty() || bytes < bytesMax); i++) {
-                    Entry entry = entries.get((int) (i - firstIndex));
+                    LogEntry entry = entries.get((int) (i - firstIndex));
                     read.add(entry);
                     bytes += entry.frameBytes();
                 }

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.argosy.server.process.ExitCode;
-import io.argosy.server.process.StartException;
+import io.argosy.server.process.ServerStartException;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -100,7 +100,8 @@ final class StateDamageClusterTest {
 
             assertThatThrownBy(() -> cluster.startBroker(2))
                     .isInstanceOfSatisfying(
-                            StartException.class, e -> assertThat(e.exitCode()).isEqualTo(ExitCode.DATA_FOLDER_REFUSED))
+                            ServerStartException.class,
+                            e -> assertThat(e.exitCode()).isEqualTo(ExitCode.DATA_FOLDER_REFUSED))
                     .hasMessageContaining("hardstate")
                     .hasMessageContaining("argosy raft replace --replica 2 --with ID --peer HOST:PORT");
         }

@@ -3,7 +3,7 @@ package io.argosy.broker;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.state.ReplicatedState;
-import io.argosy.broker.state.audit.ChangeLog;
+import io.argosy.broker.state.audit.AuditLog;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.queue.MessageRun;
 import io.argosy.broker.state.queue.QueueReader;
@@ -18,8 +18,8 @@ import io.argosy.proto.v1.ClusterSettings;
 import io.argosy.proto.v1.User;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.SystemProperties;
-import io.argosy.raft.Entry;
 import io.argosy.raft.EntryType;
+import io.argosy.raft.LogEntry;
 import io.argosy.raft.Membership;
 import io.argosy.raft.RaftConfig;
 import io.argosy.raft.RaftNode.LogReader;
@@ -57,12 +57,12 @@ final class StoppedReplica implements AutoCloseable {
     }
 
     /** A snapshot that waits in the folder is taken over. */
-    static StoppedReplica open(Path folder, RaftConfig.Storage config) throws IOException {
+    static StoppedReplica open(Path folder, RaftConfig.StorageConfig config) throws IOException {
         LocalStore store = LocalStore.openStepped(new FileSystemDisk(), folder, config, UUID::randomUUID);
         StoppedReplica replica =
                 new StoppedReplica(store, RocksStateStore.open(folder.resolve("state"), STATE_MEMORY_BYTES));
         if (store.publishedSnapshot().isPresent()) {
-            replica.replicated.machine().restore(store.snapshotFolder());
+            replica.replicated.machine().restore(store.snapshotDirectory());
         }
         return replica;
     }
@@ -77,17 +77,17 @@ final class StoppedReplica implements AutoCloseable {
         long term = store.hardState().term();
         replicated
                 .machine()
-                .apply(List.of(
-                        Entry.of(state.appliedIndex() + 1, term, EntryType.COMMAND, payload, Entry.crcOf(payload))));
+                .apply(List.of(LogEntry.of(
+                        state.appliedIndex() + 1, term, EntryType.COMMAND, payload, LogEntry.crcOf(payload))));
     }
 
     boolean holdsSnapshot() {
         return store.publishedSnapshot().isPresent();
     }
 
-    List<Entry> entries() throws IOException {
+    List<LogEntry> entries() throws IOException {
         RaftLog log = store.log();
-        List<Entry> entries = new ArrayList<>();
+        List<LogEntry> entries = new ArrayList<>();
         for (long next = log.firstIndex(); next <= log.lastIndex(); next = log.firstIndex() + entries.size()) {
             entries.addAll(log.read(next, 1 << 20));
         }
@@ -101,9 +101,9 @@ final class StoppedReplica implements AutoCloseable {
         lines.add("term " + hardState.term() + " voted for " + hardState.votedFor() + " reached "
                 + hardState.reached().term() + "/" + hardState.reached().index());
         lines.add("group " + store.groupName() + " " + store.groupUuid() + " store " + store.storeUuid());
-        lines.add("founding " + store.founding().map(StoppedReplica::hex));
+        lines.add("founding " + store.initialMembership().map(StoppedReplica::hex));
         lines.add("membership " + store.membership().map(StoppedReplica::hex));
-        for (Entry entry : entries()) {
+        for (LogEntry entry : entries()) {
             lines.add("entry " + entry.index() + " term " + entry.term() + " " + entry.type() + " "
                     + entry.payloadBytes() + " bytes " + Integer.toHexString(entry.payloadCrc()));
         }
@@ -137,7 +137,7 @@ final class StoppedReplica implements AutoCloseable {
 
     /** Topics, messages and groups, as they are once the rest of the log is applied. Nothing of that is kept. */
     List<String> view() throws IOException {
-        List<Entry> rest = entries().stream()
+        List<LogEntry> rest = entries().stream()
                 .filter(entry -> entry.index() > state.appliedIndex())
                 .toList();
         if (!rest.isEmpty()) {
@@ -183,7 +183,7 @@ final class StoppedReplica implements AutoCloseable {
 
     private List<String> changes() throws InvalidProtocolBufferException {
         List<String> lines = new ArrayList<>();
-        for (ChangeLog.Change change : replicated.changes().newest(0, 0, ChangeLog.KEPT)) {
+        for (AuditLog.AuditEvent change : replicated.changes().newest(0, 0, AuditLog.KEPT)) {
             ChangeNote note = ChangeNote.parseFrom(change.note());
             ChangeOutcome outcome = change.outcome().isPresent()
                     ? ChangeOutcome.parseFrom(change.outcome().get())
@@ -224,7 +224,7 @@ final class StoppedReplica implements AutoCloseable {
             return system.getMessageId() + " tag " + system.getTag() + " keys " + system.getKeysList() + " "
                     + new TreeMap<>(message.getUserPropertiesMap()) + " "
                     + message.getBody().size() + " bytes "
-                    + Integer.toHexString(Entry.crcOf(message.getBody().asReadOnlyByteBuffer())) + ": "
+                    + Integer.toHexString(LogEntry.crcOf(message.getBody().asReadOnlyByteBuffer())) + ": "
                     + body.substring(0, Math.min(40, body.length()));
         } catch (InvalidProtocolBufferException e) {
             throw new UncheckedIOException(e);
@@ -247,22 +247,22 @@ final class StoppedReplica implements AutoCloseable {
         }
 
         @Override
-        public long indexBehind(long bytes) {
-            return log.indexBehind(bytes);
+        public long indexAfterBytes(long bytes) {
+            return log.indexAfterBytes(bytes);
         }
 
         @Override
-        public Optional<Entry> cached(long index) {
+        public Optional<LogEntry> cached(long index) {
             return Optional.empty();
         }
 
         @Override
-        public CompletableFuture<List<Entry>> read(long fromIndex, int bytesMax) {
+        public CompletableFuture<List<LogEntry>> read(long fromIndex, int bytesMax) {
             return CompletableFuture.completedFuture(readBlocking(fromIndex, bytesMax));
         }
 
         @Override
-        public List<Entry> readBlocking(long fromIndex, int bytesMax) {
+        public List<LogEntry> readBlocking(long fromIndex, int bytesMax) {
             try {
                 return log.read(fromIndex, bytesMax);
             } catch (IOException e) {

@@ -35,7 +35,7 @@ import io.argosy.server.remoting.RemotingSocket.Received;
 import io.argosy.wire.auth.ClusterSecret;
 import io.argosy.wire.batch.BodyCodec;
 import io.argosy.wire.batch.CompactBatchBuilder;
-import io.argosy.wire.grpc.FieldLimit;
+import io.argosy.wire.grpc.ProtobufFieldLimit;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
@@ -245,7 +245,7 @@ class TenantLimitsTest {
 
     @Test
     void callsAndStreamsAreLimitedInFields() {
-        int tooMany = FieldLimit.FIELDS_MAX + 1;
+        int tooMany = ProtobufFieldLimit.FIELDS_MAX + 1;
         AckMessageRequest ack = AckMessageRequest.newBuilder()
                 .addAllEntries(Collections.nCopies(tooMany, AckMessageEntry.getDefaultInstance()))
                 .build();
@@ -271,7 +271,7 @@ class TenantLimitsTest {
                 .isEqualTo(Code.PAYLOAD_TOO_LARGE);
         assertThatThrownBy(() ->
                         firstResponse(Who.WITHOUT_RIGHTS, MessagingServiceGrpc.getTelemetryMethod(), telemetry.build()))
-                .hasMessageContaining(FieldLimit.EXCEEDED);
+                .hasMessageContaining(ProtobufFieldLimit.EXCEEDED);
         assertThatThrownBy(() -> firstResponse(Who.WITHOUT_RIGHTS, BulkGrpc.getFetchMethod(), fetch))
                 .isInstanceOf(StatusRuntimeException.class);
     }

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.argosy.broker.leader.timer.OrphanChecks;
+import io.argosy.broker.leader.timer.TransactionCheckScheduler;
 import io.argosy.broker.state.command.Command;
-import io.argosy.broker.state.command.HoldCompact;
+import io.argosy.broker.state.command.StorePendingCompact;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.Message;
 import io.argosy.client.PullConsumer;
@@ -201,7 +201,7 @@ class TenantsTest {
                 createGroup(tenant.namespace + "%billing");
                 tenant.run();
             }
-            cluster.pass(Duration.ofMillis(OrphanChecks.FIRST_MILLIS));
+            cluster.pass(Duration.ofMillis(TransactionCheckScheduler.FIRST_MILLIS));
             for (Tenant tenant : tenants) {
                 await().atMost(PATIENCE).until(() -> tenant.got.size() >= 7);
                 String of = " of " + tenant.namespace;
@@ -328,7 +328,7 @@ class TenantsTest {
         assertThat(said(new Tenant("payers").receive("billing", "bills"))).matches("paid \\d+ in bills");
         assertThat(inLog(Command.Kind.HOLD_COMPACT))
                 .as("what a checker would be told")
-                .extracting(payload -> HoldCompact.decode(payload).topic())
+                .extracting(payload -> StorePendingCompact.decode(payload).topic())
                 .containsOnly("bills");
     }
 

@@ -9,7 +9,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.TextFormat;
-import io.argosy.broker.leader.timer.OrphanChecks;
+import io.argosy.broker.leader.timer.TransactionCheckScheduler;
 import io.argosy.proto.v1.AccessMode;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.BulkGrpc;
@@ -44,7 +44,7 @@ import io.argosy.proto.v2.SubscriptionEntry;
 import io.argosy.proto.v2.SystemProperties;
 import io.argosy.proto.v2.TelemetryCommand;
 import io.argosy.server.config.HostPort;
-import io.argosy.wire.access.SecretKeeper;
+import io.argosy.wire.access.UserSecretCipher;
 import io.argosy.wire.auth.ClusterSecret;
 import io.argosy.wire.grpc.PeerEndpoints;
 import io.grpc.ManagedChannel;
@@ -131,14 +131,16 @@ class TwoUsersTest {
     void start() throws Exception {
         cluster = LocalCluster.start(folder, 1);
         SecureRandom random = new SecureRandom();
-        SecretKeeper keeper = SecretKeeper.fresh(random);
+        UserSecretCipher keeper = UserSecretCipher.fresh(random);
         ClusterSettings.Builder settings = ClusterSettings.newBuilder()
                 .setAccess(AccessMode.ACCESS_MODE_ON)
-                .addAllLockedKeys(keeper.lockedWith(ClusterSecret.load(cluster.secretFile), random))
-                .addUsers(
-                        User.newBuilder().setName("admin").setSuperuser(true).addSecrets(keeper.seal(SECRET, random)));
+                .addAllLockedKeys(keeper.wrappedWith(ClusterSecret.load(cluster.secretFile), random))
+                .addUsers(User.newBuilder()
+                        .setName("admin")
+                        .setSuperuser(true)
+                        .addSecrets(keeper.encrypt(SECRET, random)));
         for (String user : List.of(SHOP, NEIGHBOUR, PARTNER, READER)) {
-            settings.addUsers(User.newBuilder().setName(user).addSecrets(keeper.seal(SECRET, random)));
+            settings.addUsers(User.newBuilder().setName(user).addSecrets(keeper.encrypt(SECRET, random)));
         }
         grant(settings, SHOP, "orders", "billing");
         grant(settings, NEIGHBOUR, "own", "own");
@@ -328,7 +330,7 @@ class TwoUsersTest {
         assertThat(whatIsAnsweredOtherwise()).isEmpty();
 
         // The question comes, and to the shop.
-        cluster.pass(Duration.ofMillis(OrphanChecks.FIRST_MILLIS));
+        cluster.pass(Duration.ofMillis(TransactionCheckScheduler.FIRST_MILLIS));
         await().atMost(PATIENCE).until(ofShop.get(2)::wasAsked);
         assertThat(ofNeighbour.wasAsked()).isFalse();
         assertThat(ofPartner)

@@ -35,7 +35,7 @@ public final class Catchup implements Callable<Integer> {
     private static final int REPLICAS = 3;
     private static final String FILL = "fill";
     private static final String LOAD = "load";
-    private static final Duration LOOK = Duration.ofSeconds(5);
+    private static final Duration REPORT_INTERVAL = Duration.ofSeconds(5);
     private static final Duration SETTLE = Duration.ofSeconds(2);
 
     /** The fraction of its maximum size at which the log is trimmed. */
@@ -52,7 +52,7 @@ public final class Catchup implements Callable<Integer> {
     private final PrintStream out = System.out;
 
     @Mixin
-    private OwnCluster own = new OwnCluster();
+    private TestClusterOptions own = new TestClusterOptions();
 
     @Option(names = "--mib", defaultValue = "5120", description = "Size of the log in MiB")
     private int logMib;
@@ -71,7 +71,7 @@ public final class Catchup implements Callable<Integer> {
             description = "Fill the log until it is trimmed, so that a new replica needs a snapshot")
     private boolean trimmed;
 
-    private final AckTimes acknowledgements = new AckTimes();
+    private final AckTimestampRecorder acknowledgements = new AckTimestampRecorder();
     private final Set<Integer> acknowledged = new ConcurrentSkipListSet<>();
     private final Set<String> failures = new ConcurrentSkipListSet<>();
     private final AtomicInteger failed = new AtomicInteger();
@@ -91,7 +91,7 @@ public final class Catchup implements Callable<Integer> {
             settings.put("ARGOSY_RAFT_SEGMENT_SIZE", Math.max(1, Math.min(SEGMENT_MIB_MAX, logMib / 32)) + "MiB");
         }
         boolean good;
-        try (Cluster cluster = own.cluster(settings)) {
+        try (ProcessCluster cluster = own.cluster(settings)) {
             cluster.start();
             startedNanos = System.nanoTime();
             try (ArgosyClient client = ArgosyClient.builder()
@@ -115,7 +115,7 @@ public final class Catchup implements Callable<Integer> {
         return good ? 0 : 1;
     }
 
-    private void fill(Cluster cluster, Producer producer) throws Exception {
+    private void fill(ProcessCluster cluster, Producer producer) throws Exception {
         byte[] body = "x".repeat(bodyBytes).getBytes(StandardCharsets.UTF_8);
         int leader = cluster.leader().orElseThrow();
         long wantedBytes = (long) logMib << 20;
@@ -130,12 +130,12 @@ public final class Catchup implements Callable<Integer> {
             CompletableFuture.allOf(underWay.toArray(CompletableFuture[]::new)).join();
             underWay.clear();
             long now = System.nanoTime();
-            if (now - saidNanos > LOOK.toNanos()) {
+            if (now - saidNanos > REPORT_INTERVAL.toNanos()) {
                 saidNanos = now;
-                say("filled %,d of %,d MiB", bytes >> 20, logMib);
+                print("filled %,d of %,d MiB", bytes >> 20, logMib);
             }
         }
-        say("filled %,d MiB", bytes >> 20);
+        print("filled %,d MiB", bytes >> 20);
     }
 
     private void send(Producer producer) {
@@ -153,8 +153,8 @@ public final class Catchup implements Callable<Integer> {
                 });
     }
 
-    private void exchange(Cluster cluster) throws Exception {
-        step(cluster, "a moment of load alone", () -> Patience.pause(SETTLE.toMillis()));
+    private void exchange(ProcessCluster cluster) throws Exception {
+        step(cluster, "a moment of load alone", () -> PollingWaiter.pause(SETTLE.toMillis()));
         int wiped = cluster.leader().orElseThrow() % REPLICAS + 1;
         step(cluster, "replica " + wiped + " is killed, wiped and started: a stranger", () -> {
             cluster.kill(wiped);
@@ -175,48 +175,48 @@ public final class Catchup implements Callable<Integer> {
         step(cluster, "replica " + last + " is removed, the last of the three founders", () -> leave(cluster, last));
     }
 
-    private static void transfer(Cluster cluster, int to) {
+    private static void transfer(ProcessCluster cluster, int to) {
         if (cluster.leader().orElse(0) != to) {
             cluster.argosy("raft", "transfer", "--to", Integer.toString(to));
         }
     }
 
     /** Removes a replica and deletes its data directory, which is as large as the log. */
-    private static void leave(Cluster cluster, int replica) {
+    private static void leave(ProcessCluster cluster, int replica) {
         cluster.remove(replica);
-        Folders.delete(cluster.replicaFolder(replica));
+        RunDirectories.delete(cluster.replicaFolder(replica));
     }
 
     /** Runs a step, printing the catch-up progress while it runs and its effect on the load afterwards. */
-    private void step(Cluster cluster, String what, Runnable step) throws Exception {
-        say("%s", what);
+    private void step(ProcessCluster cluster, String what, Runnable step) throws Exception {
+        print("%s", what);
         long begunNanos = System.nanoTime();
         CompletableFuture<Void> running = CompletableFuture.runAsync(step);
         while (true) {
             try {
-                running.get(LOOK.toMillis(), TimeUnit.MILLISECONDS);
+                running.get(REPORT_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
                 break;
             } catch (TimeoutException e) {
                 cluster.argosyResult("cluster", "status")
                         .output()
                         .lines()
                         .filter(line -> line.startsWith("!!"))
-                        .forEach(line -> say("    %s", line));
+                        .forEach(line -> print("    %s", line));
             }
         }
         long doneNanos = System.nanoTime();
         TimeUnit.NANOSECONDS.sleep(SETTLE.toNanos());
-        say(
+        print(
                 "    took %,.1f s; longest write gap %,d ms; %,d sends failed so far",
                 (doneNanos - begunNanos) / 1e9,
                 acknowledgements.longestGapNanos(begunNanos, System.nanoTime()) / 1_000_000,
                 failed.get());
     }
 
-    private boolean report(Cluster cluster) {
+    private boolean report(ProcessCluster cluster) {
         TreeSet<Integer> stored = new TreeSet<>();
-        try (RawClient reader =
-                new RawClient(cluster.replicaAddress(cluster.leader().orElseThrow()), "catchup-reader")) {
+        try (RawGrpcClient reader =
+                new RawGrpcClient(cluster.replicaAddress(cluster.leader().orElseThrow()), "catchup-reader")) {
             reader.readQueue(LOAD, 0)
                     .forEach(message ->
                             stored.add(Integer.valueOf(message.getBody().toString(StandardCharsets.UTF_8))));
@@ -227,14 +227,14 @@ public final class Catchup implements Callable<Integer> {
         long lost = acknowledged.stream()
                 .filter(number -> number >= judgedFrom && !stored.contains(number))
                 .count();
-        say(
+        print(
                 "sent %,d, acknowledged %,d, failed %,d, lost %,d of those from %,d on",
                 sent, acknowledged.size(), failed.get(), lost, judgedFrom);
-        failures.forEach(failure -> say("    failed: %s", failure));
+        failures.forEach(failure -> print("    failed: %s", failure));
         return failed.get() == 0 && lost == 0 && !acknowledged.isEmpty();
     }
 
-    private void say(String format, Object... arguments) {
+    private void print(String format, Object... arguments) {
         out.printf(
                 Locale.ROOT,
                 "%7.1f s  %s%n",

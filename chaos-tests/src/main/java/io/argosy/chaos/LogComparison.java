@@ -1,6 +1,6 @@
 package io.argosy.chaos;
 
-import io.argosy.raft.Entry;
+import io.argosy.raft.LogEntry;
 import io.argosy.raft.storage.FileSystemDisk;
 import io.argosy.raft.storage.SegmentDump;
 import java.io.IOException;
@@ -20,12 +20,12 @@ public final class LogComparison {
     private LogComparison() {}
 
     /** The term and checksum of every entry in one replica's log, in 8 bytes per entry. */
-    private static final class Log {
+    private static final class LogDigest {
         private long first = -1;
         private int count;
         private long[] entries = new long[1024];
 
-        private void add(Entry entry) {
+        private void add(LogEntry entry) {
             if (first < 0) {
                 first = entry.index();
             }
@@ -59,15 +59,15 @@ public final class LogComparison {
      * Compares the logs of the initial replicas. Returns {@link #EQUAL} followed by the compared range, or a
      * description of the first difference.
      */
-    static String of(Cluster cluster) {
+    static String of(ProcessCluster cluster) {
         return of(cluster, IntStream.rangeClosed(1, cluster.nodes()).boxed().toList(), 0);
     }
 
     /**
-     * Like {@link #of(Cluster)}, for the given replicas, each of which must have all entries up to {@code committed}.
+     * Like {@link #of(ProcessCluster)}, for the given replicas, each of which must have all entries up to {@code committed}.
      */
-    public static String of(Cluster cluster, List<Integer> replicas, long committed) {
-        List<Log> logs =
+    public static String of(ProcessCluster cluster, List<Integer> replicas, long committed) {
+        List<LogDigest> logs =
                 replicas.stream().map(replica -> read(cluster, replica)).toList();
         for (int i = 0; i < logs.size(); i++) {
             if (logs.get(i).last() < committed) {
@@ -75,7 +75,7 @@ public final class LogComparison {
                         + logs.get(i).last() + ", and " + committed + " was committed";
             }
         }
-        long end = logs.stream().mapToLong(Log::last).min().orElseThrow();
+        long end = logs.stream().mapToLong(LogDigest::last).min().orElseThrow();
         // Each replica trims its log independently, so the logs can start at different indexes.
         long begin = logs.stream().mapToLong(log -> log.first).max().orElseThrow();
         for (long index = begin; index <= end; index++) {
@@ -92,19 +92,19 @@ public final class LogComparison {
     }
 
     /** Returns the last log index of a stopped replica. */
-    static long lastIndex(Cluster cluster, int replica) {
+    static long lastIndex(ProcessCluster cluster, int replica) {
         return read(cluster, replica).last();
     }
 
-    private static Log read(Cluster cluster, int replica) {
-        Log log = new Log();
+    private static LogDigest read(ProcessCluster cluster, int replica) {
+        LogDigest log = new LogDigest();
         try (Stream<Path> files = Files.walk(cluster.replicaFolder(replica))) {
             for (Path segment : files.filter(
                             file -> file.getFileName().toString().matches("\\d{20}\\.log"))
                     .sorted()
                     .toList()) {
                 SegmentDump.read(new FileSystemDisk(), segment.toAbsolutePath(), item -> {
-                    if (item instanceof SegmentDump.Found found) {
+                    if (item instanceof SegmentDump.IntactEntry found) {
                         log.add(found.entry());
                     } else if (item instanceof SegmentDump.Truncation cut) {
                         log.truncate(cut.fromIndex());

@@ -54,7 +54,7 @@ public final class Quickstart implements Callable<Integer> {
     private final Set<String> acknowledged = ConcurrentHashMap.newKeySet();
     private final AtomicInteger failed = new AtomicInteger();
     private final AtomicInteger answered = new AtomicInteger();
-    private final AckTimes acks = new AckTimes();
+    private final AckTimestampRecorder acks = new AckTimestampRecorder();
     private int duplicates;
 
     public static void main(String[] args) {
@@ -64,9 +64,9 @@ public final class Quickstart implements Callable<Integer> {
     @Override
     public Integer call() throws Exception {
         // The caller started the cluster, and the cluster keeps running after the demo.
-        Cluster cluster = new Cluster(home, folder, basePort, 3, Map.of());
+        ProcessCluster cluster = new ProcessCluster(home, folder, basePort, 3, Map.of());
         String run = Long.toString(System.currentTimeMillis(), 36);
-        OfficialClient client = new OfficialClient(cluster.endpoints(), true);
+        RocketMqGrpcClients client = new RocketMqGrpcClients(cluster.endpoints(), true);
         int leaderBefore = cluster.leader().orElseThrow(() -> new IllegalStateException("no replica leads"));
 
         say("==> sending %,d messages with the official Java client; replica %d leads", messages, leaderBefore);
@@ -120,7 +120,7 @@ public final class Quickstart implements Callable<Integer> {
         for (int i = next.getAndIncrement(); i < messages; i = next.getAndIncrement()) {
             String body = run + "-" + i;
             try {
-                producer.send(OfficialClient.message(TOPIC, body));
+                producer.send(RocketMqGrpcClients.message(TOPIC, body));
                 acks.record(System.nanoTime());
                 acknowledged.add(body);
             } catch (ClientException | RuntimeException e) {
@@ -135,7 +135,7 @@ public final class Quickstart implements Callable<Integer> {
         }
     }
 
-    private int awaitNewLeader(Cluster cluster, int old) {
+    private int awaitNewLeader(ProcessCluster cluster, int old) {
         long deadline = System.nanoTime() + NEW_LEADER_WAIT_MAX.toNanos();
         while (System.nanoTime() - deadline < 0) {
             var leader = cluster.leader();
@@ -146,7 +146,7 @@ public final class Quickstart implements Callable<Integer> {
         throw new IllegalStateException("no new leader within " + NEW_LEADER_WAIT_MAX.toSeconds() + " s");
     }
 
-    private Set<String> receive(OfficialClient client, String run) throws Exception {
+    private Set<String> receive(RocketMqGrpcClients client, String run) throws Exception {
         Set<String> received = ConcurrentHashMap.newKeySet();
         long deadline = System.nanoTime() + RECEIVE_WAIT_MAX.toNanos();
         try (SimpleConsumer consumer = client.simpleConsumer("quickstart-" + run, TOPIC, Duration.ofSeconds(5))) {

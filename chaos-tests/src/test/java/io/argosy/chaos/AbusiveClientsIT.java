@@ -161,7 +161,7 @@ class AbusiveClientsIT {
                     .containsOnlyKeys(DONE);
             assertThat(streamSends.get().print("Java client sends of the other user"))
                     .containsOnlyKeys(DONE);
-            assertThat(cluster.lives(leader)).isTrue();
+            assertThat(cluster.isAlive(leader)).isTrue();
             assertThat(cluster.log(leader)).doesNotContain("OutOfMemoryError", "OutOfDirectMemoryError");
         } finally {
             over.set(true);

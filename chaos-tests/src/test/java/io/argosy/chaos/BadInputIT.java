@@ -34,13 +34,14 @@ import org.junit.jupiter.params.provider.ValueSource;
 class BadInputIT {
 
     private static TestCluster cluster;
-    private static RawClient client;
+    private static RawGrpcClient client;
 
     @BeforeAll
     static void connect(TestCluster shared) {
         cluster = shared;
-        client = new RawClient(cluster.replicaAddress(1), "bad-input-client");
-        assertThat(sendCode(RawClient.message("good", "G0", "good").build())).isEqualTo(Code.OK);
+        client = new RawGrpcClient(cluster.replicaAddress(1), "bad-input-client");
+        assertThat(sendCode(RawGrpcClient.message("good", "G0", "good").build()))
+                .isEqualTo(Code.OK);
     }
 
     @AfterAll
@@ -51,14 +52,14 @@ class BadInputIT {
     @ParameterizedTest
     @ValueSource(strings = {"", " ", "with space", "ümlaut", "a/b", "TBW102", "rmq_sys_x"})
     void illegalTopicNamesAreRefused(String topic) {
-        assertThat(sendCode(RawClient.message(topic, "M1", "x").build())).isEqualTo(Code.ILLEGAL_TOPIC);
+        assertThat(sendCode(RawGrpcClient.message(topic, "M1", "x").build())).isEqualTo(Code.ILLEGAL_TOPIC);
     }
 
     @Test
     void topicNameOf127CharactersIsTheLongest() {
-        assertThat(sendCode(RawClient.message("t".repeat(127), "M2", "x").build()))
+        assertThat(sendCode(RawGrpcClient.message("t".repeat(127), "M2", "x").build()))
                 .isEqualTo(Code.OK);
-        assertThat(sendCode(RawClient.message("t".repeat(128), "M3", "x").build()))
+        assertThat(sendCode(RawGrpcClient.message("t".repeat(128), "M3", "x").build()))
                 .isEqualTo(Code.ILLEGAL_TOPIC);
     }
 
@@ -70,7 +71,8 @@ class BadInputIT {
 
     @Test
     void emptyBodyIsRefusedAndNothingIsStored() {
-        assertThat(sendCode(RawClient.message("empty-body", "M4", "").build())).isEqualTo(Code.MESSAGE_BODY_EMPTY);
+        assertThat(sendCode(RawGrpcClient.message("empty-body", "M4", "").build()))
+                .isEqualTo(Code.MESSAGE_BODY_EMPTY);
         assertThat(client.readQueue("empty-body", 0)).isEmpty();
     }
 
@@ -78,10 +80,11 @@ class BadInputIT {
     void bodyOf4MiBIsTheLargest() {
         ByteString largest = ByteString.copyFrom(new byte[4 << 20]);
 
-        assertThat(sendCode(
-                        RawClient.message("large", "M5", "").setBody(largest).build()))
+        assertThat(sendCode(RawGrpcClient.message("large", "M5", "")
+                        .setBody(largest)
+                        .build()))
                 .isEqualTo(Code.OK);
-        assertThat(sendCode(RawClient.message("large", "M6", "")
+        assertThat(sendCode(RawGrpcClient.message("large", "M6", "")
                         .setBody(largest.concat(ByteString.copyFromUtf8("x")))
                         .build()))
                 .isEqualTo(Code.MESSAGE_BODY_TOO_LARGE);
@@ -90,7 +93,7 @@ class BadInputIT {
     @ParameterizedTest
     @ValueSource(ints = {6, 12})
     void bodyThatIsMuchTooLargeHearsSoToo(int mebibytes) {
-        Message message = RawClient.message("much-too-large", "M" + mebibytes, "")
+        Message message = RawGrpcClient.message("much-too-large", "M" + mebibytes, "")
                 .setBody(ByteString.copyFrom(new byte[mebibytes << 20]))
                 .build();
 
@@ -100,11 +103,11 @@ class BadInputIT {
 
     @Test
     void oversizedPropertiesAreRefused() {
-        Message.Builder many = RawClient.message("properties", "M7", "x");
+        Message.Builder many = RawGrpcClient.message("properties", "M7", "x");
         for (int i = 0; i < 129; i++) {
             many.putUserProperties("k" + i, "v");
         }
-        Message large = RawClient.message("properties", "M8", "x")
+        Message large = RawGrpcClient.message("properties", "M8", "x")
                 .putUserProperties("k", "v".repeat(16 << 10))
                 .build();
 
@@ -117,8 +120,8 @@ class BadInputIT {
     void unknownReceiptHandleIsRefused() {
         var answer = client.stub()
                 .ackMessage(AckMessageRequest.newBuilder()
-                        .setGroup(RawClient.resource("g"))
-                        .setTopic(RawClient.resource("good"))
+                        .setGroup(RawGrpcClient.resource("g"))
+                        .setTopic(RawGrpcClient.resource("good"))
                         .addEntries(
                                 AckMessageEntry.newBuilder().setMessageId("M9").setReceiptHandle("no-such-handle"))
                         .build());
@@ -131,8 +134,8 @@ class BadInputIT {
     void negativeOffsetIsRefused() {
         var answer = client.stub()
                 .pullMessage(PullMessageRequest.newBuilder()
-                        .setGroup(RawClient.resource("g"))
-                        .setMessageQueue(MessageQueue.newBuilder().setTopic(RawClient.resource("good")))
+                        .setGroup(RawGrpcClient.resource("g"))
+                        .setMessageQueue(MessageQueue.newBuilder().setTopic(RawGrpcClient.resource("good")))
                         .setOffset(-1)
                         .setBatchSize(1)
                         .build());
@@ -144,7 +147,7 @@ class BadInputIT {
     void missingClientIdIsRefused() {
         SendMessageResponse answer = client.anonymousStub()
                 .sendMessage(SendMessageRequest.newBuilder()
-                        .addMessages(RawClient.message("good", "M10", "x"))
+                        .addMessages(RawGrpcClient.message("good", "M10", "x"))
                         .build());
 
         assertThat(answer.getStatus().getCode()).isEqualTo(Code.CLIENT_ID_REQUIRED);
@@ -166,7 +169,7 @@ class BadInputIT {
             assertThat(reset).hasMessageMatching("(?s).*([Rr]eset|[Bb]roken pipe|abort).*");
         }
 
-        assertThat(sendCode(RawClient.message("good", "after-garbage-" + portOffset, "x")
+        assertThat(sendCode(RawGrpcClient.message("good", "after-garbage-" + portOffset, "x")
                         .build()))
                 .isEqualTo(Code.OK);
     }
@@ -178,8 +181,8 @@ class BadInputIT {
     private static Status receive(String group, String topic) {
         Iterator<ReceiveMessageResponse> answer = client.stub()
                 .receiveMessage(ReceiveMessageRequest.newBuilder()
-                        .setGroup(RawClient.resource(group))
-                        .setMessageQueue(MessageQueue.newBuilder().setTopic(RawClient.resource(topic)))
+                        .setGroup(RawGrpcClient.resource(group))
+                        .setMessageQueue(MessageQueue.newBuilder().setTopic(RawGrpcClient.resource(topic)))
                         .setFilterExpression(FilterExpression.newBuilder()
                                 .setType(FilterType.TAG)
                                 .setExpression("*"))

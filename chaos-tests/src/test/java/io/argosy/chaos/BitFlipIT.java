@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.argosy.chaos.Cluster.ScriptResult;
+import io.argosy.chaos.ProcessCluster.ScriptResult;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.Message;
 import io.argosy.client.Producer;
@@ -291,7 +291,7 @@ class BitFlipIT {
     /** How many messages the victim serves, each of which must be as it was sent. */
     private int served() {
         List<String> bodies;
-        try (RawClient client = new RawClient(cluster.replicaAddress(victim), "reader")) {
+        try (RawGrpcClient client = new RawGrpcClient(cluster.replicaAddress(victim), "reader")) {
             bodies = client.readQueue(TOPIC, 0).stream()
                     .map(message -> message.getBody().toString(StandardCharsets.UTF_8))
                     .toList();

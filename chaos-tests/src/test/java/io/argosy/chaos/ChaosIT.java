@@ -36,7 +36,7 @@ class ChaosIT {
             strings = {"S1", "S2", "S3", "S4", "S5", "S6", "S7", "S8", "S9", "S10", "S11", "S12", "S13", "S14", "S15"})
     void noPromiseIsBroken(String scenario) throws IOException {
         Path folder = Path.of(TestCluster.required("argosy.work")).resolve("chaos");
-        Folders.delete(folder);
+        RunDirectories.delete(folder);
 
         List<String> options = new ArrayList<>(List.of(
                 "--home",
@@ -65,6 +65,6 @@ class ChaosIT {
         String report = printed.toString(StandardCharsets.UTF_8);
         assertThat(exitCode).withFailMessage(() -> report).isZero();
         System.out.print(report);
-        Folders.delete(folder);
+        RunDirectories.delete(folder);
     }
 }

@@ -50,8 +50,8 @@ class DiskFullIT {
     @Test
     void fullLogRefusesMessagesWhileConsumersGoOnAndTakesThemAgainWhenThereIsRoom() {
         List<String> acknowledged = new ArrayList<>();
-        try (RawClient client =
-                new RawClient(cluster.replicaAddress(cluster.leader().orElseThrow()), "full-sender")) {
+        try (RawGrpcClient client =
+                new RawGrpcClient(cluster.replicaAddress(cluster.leader().orElseThrow()), "full-sender")) {
             Status refusal = sendUntilRefused(client, acknowledged);
 
             assertThat(refusal.getCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
@@ -70,7 +70,7 @@ class DiskFullIT {
         return ids.get(ids.size() - 1);
     }
 
-    private static Status sendUntilRefused(RawClient client, List<String> acknowledged) {
+    private static Status sendUntilRefused(RawGrpcClient client, List<String> acknowledged) {
         for (int i = 0; i < 3000; i++) {
             Status status = send(client, "M" + i);
             if (status.getCode() != Code.OK) {
@@ -81,14 +81,14 @@ class DiskFullIT {
         throw new AssertionError("the log took " + acknowledged.size() + " messages and is not full");
     }
 
-    private static Status send(RawClient client, String id) {
-        SendMessageResponse answer = client.send(RawClient.message(TOPIC, id, "")
+    private static Status send(RawGrpcClient client, String id) {
+        SendMessageResponse answer = client.send(RawGrpcClient.message(TOPIC, id, "")
                 .setBody(ByteString.copyFrom("x".repeat(BODY_BYTES), StandardCharsets.US_ASCII))
                 .build());
         return answer.getStatus();
     }
 
-    private static List<String> ids(RawClient client) {
+    private static List<String> ids(RawGrpcClient client) {
         return client.readQueue(TOPIC, 0).stream()
                 .map(message -> message.getSystemProperties().getMessageId())
                 .toList();

@@ -3,7 +3,7 @@ package io.argosy.chaos;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.argosy.chaos.Cluster.ScriptResult;
+import io.argosy.chaos.ProcessCluster.ScriptResult;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.Message;
 import io.argosy.client.Producer;
@@ -192,7 +192,7 @@ class MembershipIT {
     }
 
     private List<String> stored(int replica) {
-        try (RawClient client = new RawClient(cluster.replicaAddress(replica), "reader")) {
+        try (RawGrpcClient client = new RawGrpcClient(cluster.replicaAddress(replica), "reader")) {
             return client.readQueue(TOPIC, 0).stream()
                     .map(message -> message.getBody().toString(StandardCharsets.UTF_8))
                     .toList();

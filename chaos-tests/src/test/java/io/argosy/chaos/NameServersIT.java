@@ -27,13 +27,13 @@ class NameServersIT {
 
     @Test
     void runningClientGoesOnWithoutNameServersAndAFreshOneHasTheRoutesAgain() throws Exception {
-        OfficialClient client = TestCluster.officialClient(cluster.endpoints(), true);
+        RocketMqGrpcClients client = TestCluster.officialClient(cluster.endpoints(), true);
         try (Producer producer = client.producer("routes")) {
-            producer.send(OfficialClient.message("routes", "before"));
+            producer.send(RocketMqGrpcClients.message("routes", "before"));
 
             cluster.killNameServers();
             for (int i = 0; i < 50; i++) {
-                assertThat(producer.send(OfficialClient.message("routes", "without-" + i))
+                assertThat(producer.send(RocketMqGrpcClients.message("routes", "without-" + i))
                                 .getMessageId())
                         .isNotNull();
             }
@@ -42,7 +42,8 @@ class NameServersIT {
         }
         await().atMost(Duration.ofSeconds(60)).ignoreExceptions().untilAsserted(() -> {
             try (Producer fresh = client.producer("routes")) {
-                assertThat(fresh.send(OfficialClient.message("routes", "after")).getMessageId())
+                assertThat(fresh.send(RocketMqGrpcClients.message("routes", "after"))
+                                .getMessageId())
                         .isNotNull();
             }
         });

@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.argosy.chaos.Cluster.ScriptResult;
 import io.argosy.chaos.MatrixConsumers.Kind;
+import io.argosy.chaos.ProcessCluster.ScriptResult;
 import io.argosy.client.ArgosyAdmin;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.GroupDescription;

@@ -27,7 +27,7 @@ class PackageIT {
 
     @BeforeAll
     static void unpack() throws Exception {
-        Folders.delete(FOLDER);
+        RunDirectories.delete(FOLDER);
         Files.createDirectories(FOLDER);
         Ended laidOut = run(
                 Map.of(),
@@ -42,7 +42,7 @@ class PackageIT {
 
     @AfterAll
     static void delete() {
-        Folders.delete(FOLDER);
+        RunDirectories.delete(FOLDER);
     }
 
     @Test

@@ -52,15 +52,15 @@ class RecoverIT {
         assertThat(recover().output()).contains("a server responds");
         cluster.kill(2);
         cluster.kill(3);
-        Cluster.ScriptResult unknownHost = recover("--dead", "3=replica-3.invalid:8082");
+        ProcessCluster.ScriptResult unknownHost = recover("--dead", "3=replica-3.invalid:8082");
         assertThat(unknownHost.exitCode()).as(unknownHost.output()).isEqualTo(REFUSED);
         assertThat(unknownHost.output()).contains("'replica-3.invalid'").contains("last IP address");
 
-        Cluster.ScriptResult dryRun = recover();
+        ProcessCluster.ScriptResult dryRun = recover();
         assertThat(dryRun.exitCode()).as(dryRun.output()).isZero();
         assertThat(dryRun.output()).contains("would continue with").contains("Nothing was changed");
         assertThat(recover("--execute", "--group", "another").exitCode()).isEqualTo(REFUSED);
-        Cluster.ScriptResult done = recover("--execute", "--group", "g1");
+        ProcessCluster.ScriptResult done = recover("--execute", "--group", "g1");
         assertThat(done.exitCode()).as(done.output()).isZero();
 
         cluster.restart(1);
@@ -75,7 +75,7 @@ class RecoverIT {
         assertThat(stored()).isEqualTo(acknowledged);
     }
 
-    private Cluster.ScriptResult recover(String... more) {
+    private ProcessCluster.ScriptResult recover(String... more) {
         List<String> command = new ArrayList<>(List.of(
                 "raft",
                 "recover",
@@ -106,7 +106,7 @@ class RecoverIT {
     }
 
     private List<String> stored() {
-        try (RawClient reader = new RawClient(cluster.replicaAddress(1), "recover-reader")) {
+        try (RawGrpcClient reader = new RawGrpcClient(cluster.replicaAddress(1), "recover-reader")) {
             return reader.readQueue(TOPIC, 0).stream()
                     .map(message -> message.getBody().toStringUtf8())
                     .toList();

@@ -103,11 +103,11 @@ class SnapshotIT {
     }
 
     private static void send(TestCluster cluster, int from, int to) {
-        try (RawClient client =
-                new RawClient(cluster.replicaAddress(cluster.leader().orElse(1)), "snapshot-client")) {
+        try (RawGrpcClient client =
+                new RawGrpcClient(cluster.replicaAddress(cluster.leader().orElse(1)), "snapshot-client")) {
             for (int i = from; i < to; i++) {
                 Message message =
-                        RawClient.message(TOPIC, "ID" + i, i + "-" + FILLER).build();
+                        RawGrpcClient.message(TOPIC, "ID" + i, i + "-" + FILLER).build();
                 // A log that fills faster than it is trimmed refuses messages until the next look at it.
                 await("message " + i + " is taken")
                         .atMost(PATIENCE)
@@ -120,8 +120,8 @@ class SnapshotIT {
 
     private static List<String> stored(TestCluster cluster) {
         List<String> bodies = new ArrayList<>();
-        try (RawClient client =
-                new RawClient(cluster.replicaAddress(cluster.leader().orElseThrow()), "snapshot-reader")) {
+        try (RawGrpcClient client =
+                new RawGrpcClient(cluster.replicaAddress(cluster.leader().orElseThrow()), "snapshot-reader")) {
             client.readQueue(TOPIC, 0)
                     .forEach(message -> bodies.add(message.getBody().toString(StandardCharsets.UTF_8)));
         }

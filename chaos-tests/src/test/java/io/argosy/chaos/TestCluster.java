@@ -7,7 +7,7 @@ import io.argosy.broker.ClusterReadiness;
 import io.argosy.broker.ClusterReadiness.ReplicaState;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.cli.ArgosyMain;
-import io.argosy.cli.connection.CalledCommand;
+import io.argosy.cli.connection.ResolvedSubcommand;
 import io.argosy.embedded.PortClaim;
 import io.argosy.raft.RaftConfig;
 import io.argosy.server.config.HostPort;
@@ -33,7 +33,7 @@ import picocli.CommandLine;
  * A cluster of real processes for tests: claimed ports, relaxed timing and its own directory, which is deleted at the end.
  * Every start and restart returns when the cluster is ready.
  */
-final class TestCluster extends Cluster {
+final class TestCluster extends ProcessCluster {
 
     /** A claim for so many broker groups has the ports of nine replicas. */
     private static final int CLAIMED_GROUPS = 7;
@@ -61,7 +61,7 @@ final class TestCluster extends Cluster {
         Map<String, String> settings = new HashMap<>(environment);
         // The servers run for seconds, which is too short for the optimizing compiler to pay off.
         settings.putIfAbsent("ARGOSY_JAVA_OPTS", "-XX:TieredStopAtLevel=1");
-        RaftConfig.Timing timing = RaftConfig.Timing.relaxed(3);
+        RaftConfig.ElectionTiming timing = RaftConfig.ElectionTiming.relaxed(3);
         settings.putIfAbsent("ARGOSY_RAFT_ELECTION_MIN", timing.electionMin().toMillis() + "ms");
         settings.putIfAbsent("ARGOSY_RAFT_ELECTION_MAX", timing.electionMax().toMillis() + "ms");
         return settings;
@@ -78,8 +78,8 @@ final class TestCluster extends Cluster {
 
     static TestCluster start(String name, int replicas, Map<String, String> environment) {
         Path folder = Path.of(required("argosy.work")).resolve(name);
-        Folders.delete(folder);
-        int featureLevelMin = environment.containsKey("CHAOS_RELEASE") ? 0 : Feature.LEVEL_KNOWN;
+        RunDirectories.delete(folder);
+        int featureLevelMin = environment.containsKey("CHAOS_RELEASE") ? 0 : Feature.LEVEL_SUPPORTED;
         TestCluster cluster = new TestCluster(folder, claimPorts(), replicas, featureLevelMin, environment);
         try {
             cluster.start();
@@ -157,7 +157,7 @@ final class TestCluster extends Cluster {
     @Override
     public ScriptResult argosyResult(String... arguments) {
         CommandLine line = ArgosyMain.commandLineFor(arguments);
-        CalledCommand called = CalledCommand.of(line, List.of(arguments));
+        ResolvedSubcommand called = ResolvedSubcommand.of(line, List.of(arguments));
         List<String> where =
                 List.of("--endpoints=" + endpoints(), "--secret-file=" + folder().resolve("cluster.secret"));
         StringWriter output = new StringWriter();
@@ -179,7 +179,7 @@ final class TestCluster extends Cluster {
         try (claim) {
             super.close();
             keepLogs();
-            Folders.delete(folder());
+            RunDirectories.delete(folder());
         }
     }
 
@@ -190,7 +190,7 @@ final class TestCluster extends Cluster {
         }
         Path kept = Path.of(required("argosy.home"), "chaos-tests/target/cluster-logs")
                 .resolve(folder().getFileName());
-        Folders.delete(kept);
+        RunDirectories.delete(kept);
         try {
             Files.createDirectories(kept.getParent());
             Files.move(logs, kept);
@@ -200,8 +200,8 @@ final class TestCluster extends Cluster {
     }
 
     /** Only the long run uses the client's default request timeout of 3 s, which a busy machine can exceed. */
-    static OfficialClient officialClient(String endpoints, boolean tls) {
-        return new OfficialClient(endpoints, tls, Duration.ofSeconds(Boolean.getBoolean("argosy.long") ? 3 : 15));
+    static RocketMqGrpcClients officialClient(String endpoints, boolean tls) {
+        return new RocketMqGrpcClients(endpoints, tls, Duration.ofSeconds(Boolean.getBoolean("argosy.long") ? 3 : 15));
     }
 
     /** A property that Maven sets. */

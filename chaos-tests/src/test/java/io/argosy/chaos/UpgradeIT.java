@@ -114,7 +114,7 @@ class UpgradeIT {
             for (int i = 0; open; i++) {
                 String body = "order-" + i;
                 try {
-                    producer.send(OfficialClient.message(TOPIC, body));
+                    producer.send(RocketMqGrpcClients.message(TOPIC, body));
                     sent.add(body);
                 } catch (ClientException | RuntimeException e) {
                     failures.add(e);
@@ -261,7 +261,7 @@ class UpgradeIT {
             shop.worksOn();
             await().atMost(PATIENCE).until(() -> !shipped.isEmpty());
             update(shop);
-            raiseFeatureLevelTo(Feature.LEVEL_KNOWN);
+            raiseFeatureLevelTo(Feature.LEVEL_SUPPORTED);
             shop.worksOn();
             shop.finish();
             await().atMost(PATIENCE).until(() -> shipped.containsAll(shop.sent));

@@ -48,7 +48,7 @@ class UsersIT {
     private TestCluster before;
 
     /** Starts those of today. */
-    private Cluster now;
+    private ProcessCluster now;
 
     private NodeClient node;
 
@@ -76,7 +76,7 @@ class UsersIT {
     void stop() throws Exception {
         node.stop();
         before.close();
-        Folders.delete(certificates);
+        RunDirectories.delete(certificates);
     }
 
     /** An application: sends one message after the other, with the official Java client. */
@@ -90,7 +90,7 @@ class UsersIT {
 
         private volatile boolean open = true;
 
-        Shop(OfficialClient client, String name) throws ClientException {
+        Shop(RocketMqGrpcClients client, String name) throws ClientException {
             this.producer = client.producer("orders");
             this.name = name;
             thread.start();
@@ -100,7 +100,7 @@ class UsersIT {
             for (int i = 0; open; i++) {
                 String body = name + "-" + i;
                 try {
-                    producer.send(OfficialClient.message("orders", body));
+                    producer.send(RocketMqGrpcClients.message("orders", body));
                     sent.add(body);
                 } catch (UnauthorizedException | ForbiddenException e) {
                     refusals.add(e);
@@ -205,7 +205,7 @@ class UsersIT {
         store();
         Set<String> sent = new HashSet<>();
         node.start("old.log", "consume.js", "push", before.endpoints(), "orders", "billing", "*");
-        try (Shop shop = new Shop(new OfficialClient(before.endpoints(), true), "old")) {
+        try (Shop shop = new Shop(new RocketMqGrpcClients(before.endpoints(), true), "old")) {
             shop.sendsMore(20);
             for (int replica = 1; replica <= 3; replica++) {
                 int upgraded = replica;
@@ -238,7 +238,7 @@ class UsersIT {
                     secret));
             // One talks to the name server, the other one to the brokers.
             String brokers = now.replicaAddress(1) + ";" + now.replicaAddress(2) + ";" + now.replicaAddress(3);
-            try (Shop signing = new Shop(OfficialClient.of(brokers, true, "shop", secret), "new")) {
+            try (Shop signing = new Shop(RocketMqGrpcClients.of(brokers, true, "shop", secret), "new")) {
                 shop.finish();
                 sent.addAll(shop.sent);
                 node.stop();

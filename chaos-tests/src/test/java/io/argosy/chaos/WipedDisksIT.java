@@ -27,8 +27,8 @@ class WipedDisksIT {
         try (TestCluster cluster = TestCluster.start("wiped")) {
             send(cluster, "before");
             cluster.script("kill", "all");
-            Folders.delete(cluster.replicaFolder(2));
-            Folders.delete(cluster.replicaFolder(3));
+            RunDirectories.delete(cluster.replicaFolder(2));
+            RunDirectories.delete(cluster.replicaFolder(3));
 
             cluster.script("restart", "all");
 
@@ -38,20 +38,20 @@ class WipedDisksIT {
 
             cluster.script("kill", "all");
             for (int replica = 1; replica <= cluster.nodes(); replica++) {
-                Folders.delete(cluster.replicaFolder(replica));
+                RunDirectories.delete(cluster.replicaFolder(replica));
             }
 
             cluster.script("start");
 
             send(cluster, "after");
-            try (RawClient client =
-                    new RawClient(cluster.replicaAddress(cluster.leader().orElseThrow()), "reader")) {
+            try (RawGrpcClient client =
+                    new RawGrpcClient(cluster.replicaAddress(cluster.leader().orElseThrow()), "reader")) {
                 assertThat(client.readQueue(TOPIC, 0))
                         .extracting(message -> message.getBody().toStringUtf8())
                         .containsExactly("after");
             }
-            try (Producer producer = new OfficialClient(cluster.endpoints(), true).producer(TOPIC)) {
-                assertThat(producer.send(OfficialClient.message(TOPIC, "official"))
+            try (Producer producer = new RocketMqGrpcClients(cluster.endpoints(), true).producer(TOPIC)) {
+                assertThat(producer.send(RocketMqGrpcClients.message(TOPIC, "official"))
                                 .getMessageId())
                         .isNotNull();
             }

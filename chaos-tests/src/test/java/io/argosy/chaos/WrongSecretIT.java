@@ -73,9 +73,9 @@ class WrongSecretIT {
     }
 
     private static void send(int leader, int count) {
-        try (RawClient client = new RawClient(cluster.replicaAddress(leader), "wrong-secret-sender")) {
+        try (RawGrpcClient client = new RawGrpcClient(cluster.replicaAddress(leader), "wrong-secret-sender")) {
             for (int i = 0; i < count; i++) {
-                assertThat(client.send(RawClient.message("secrets", "M" + i, "x")
+                assertThat(client.send(RawGrpcClient.message("secrets", "M" + i, "x")
                                         .build())
                                 .getStatus()
                                 .getCode())

@@ -1,34 +1,34 @@
 package io.argosy.cli;
 
+import io.argosy.admin.CliExitCodes;
 import io.argosy.admin.CommandFailure;
-import io.argosy.admin.ExitCodes;
 import io.argosy.benchmarks.BenchCommand;
-import io.argosy.cli.basics.CommandGroup;
 import io.argosy.cli.basics.DurationConverter;
+import io.argosy.cli.basics.ParentCommand;
 import io.argosy.cli.cluster.BrokerGroupCommand;
 import io.argosy.cli.cluster.ClusterCommand;
 import io.argosy.cli.cluster.LogCommand;
 import io.argosy.cli.cluster.RaftCommand;
-import io.argosy.cli.connection.MainOptions;
-import io.argosy.cli.connection.Surroundings;
+import io.argosy.cli.connection.CliEnvironment;
+import io.argosy.cli.connection.RootCommandOptions;
 import io.argosy.cli.dlq.DlqCommand;
-import io.argosy.cli.groups.GroupCommand;
+import io.argosy.cli.groups.ConsumerGroupCommand;
 import io.argosy.cli.messages.ConsumeCommand;
+import io.argosy.cli.messages.DelayedMessageCommand;
 import io.argosy.cli.messages.MessageCommand;
 import io.argosy.cli.messages.ProduceCommand;
 import io.argosy.cli.messages.TailCommand;
-import io.argosy.cli.messages.TimerCommand;
 import io.argosy.cli.messages.TxnCommand;
-import io.argosy.cli.monitoring.GenerateCommand;
+import io.argosy.cli.monitoring.GenerateMonitoringCommand;
 import io.argosy.cli.output.StandardOutput;
 import io.argosy.cli.profiles.ProfileCommand;
 import io.argosy.cli.secrets.TlsCommand;
 import io.argosy.cli.servers.ChaosCommand;
 import io.argosy.cli.servers.ConsoleCommand;
-import io.argosy.cli.servers.DevCommand;
+import io.argosy.cli.servers.DevClusterCommand;
 import io.argosy.cli.servers.DoctorCommand;
-import io.argosy.cli.servers.ServerCommand;
-import io.argosy.cli.servers.SimCommand;
+import io.argosy.cli.servers.RunServerCommand;
+import io.argosy.cli.servers.SimulationCommand;
 import io.argosy.cli.topics.TopicCommand;
 import io.argosy.cli.users.AclCommand;
 import io.argosy.cli.users.AuditCommand;
@@ -72,13 +72,13 @@ import picocli.CommandLine.Spec;
             "argosy produce orders -m 'first order'",
             "argosy consume orders --group billing --count 1"
         })
-public final class ArgosyMain extends MainOptions implements Runnable {
+public final class ArgosyMain extends RootCommandOptions implements Runnable {
 
     @Spec
     @SuppressWarnings("NullAway.Init") // Set by picocli before run.
     private CommandSpec spec;
 
-    private ArgosyMain(Surroundings surroundings) {
+    private ArgosyMain(CliEnvironment surroundings) {
         super(surroundings);
     }
 
@@ -93,10 +93,10 @@ public final class ArgosyMain extends MainOptions implements Runnable {
             ConsumeCommand.class,
             MessageCommand.class,
             TailCommand.class,
-            GroupCommand.class,
+            ConsumerGroupCommand.class,
             ClientCommand.class,
             DlqCommand.class,
-            TimerCommand.class,
+            DelayedMessageCommand.class,
             TxnCommand.class,
             ClusterCommand.class,
             BrokerGroupCommand.class,
@@ -110,13 +110,13 @@ public final class ArgosyMain extends MainOptions implements Runnable {
             LogCommand.class,
             RaftCommand.class,
             DoctorCommand.class,
-            DevCommand.class,
+            DevClusterCommand.class,
             ChaosCommand.class,
-            SimCommand.class,
-            ServerCommand.Broker.class,
-            ServerCommand.Namesrv.class,
+            SimulationCommand.class,
+            RunServerCommand.Broker.class,
+            RunServerCommand.Namesrv.class,
             BenchCommand.class,
-            GenerateCommand.class,
+            GenerateMonitoringCommand.class,
             VersionCommand.class,
             CompletionCommand.class,
             HelpCommand.class);
@@ -131,21 +131,21 @@ public final class ArgosyMain extends MainOptions implements Runnable {
      * than running a short one.
      */
     public static CommandLine commandLineFor(String[] words) {
-        return commandLineFor(words, Surroundings.embedded());
+        return commandLineFor(words, CliEnvironment.embedded());
     }
 
     /** Like {@link #commandLineFor(String[])}, but with the given environment variables and profiles. */
-    public static CommandLine commandLineFor(String[] words, Surroundings surroundings) {
+    public static CommandLine commandLineFor(String[] words, CliEnvironment surroundings) {
         CommandLine line = new CommandLine(new ArgosyMain(surroundings));
-        List<String> rest = GlobalOptions.skip(List.of(words));
+        List<String> rest = GlobalOptionPreprocessor.skip(List.of(words));
         Optional<Class<?>> called =
                 rest.isEmpty() || rest.get(0).equals("help") ? Optional.empty() : named(COMMANDS, rest.get(0));
         called.ifPresentOrElse(
-                type -> line.addSubcommand(calledPart(type, rest)), () -> COMMANDS.forEach(line::addSubcommand));
-        line.getCommandSpec().preprocessor(new GlobalOptions());
+                type -> line.addSubcommand(selectedCommand(type, rest)), () -> COMMANDS.forEach(line::addSubcommand));
+        line.getCommandSpec().preprocessor(new GlobalOptionPreprocessor());
         Optional.ofNullable(line.getSubcommands().get("help")).ifPresent(ArgosyMain::describeHelp);
         CommandHelp.install(line);
-        Failures failures = new Failures();
+        CliExceptionHandler failures = new CliExceptionHandler();
         return line.registerConverter(Duration.class, new DurationConverter())
                 .setCaseInsensitiveEnumValuesAllowed(true)
                 .setExecutionExceptionHandler(failures)
@@ -163,14 +163,14 @@ public final class ArgosyMain extends MainOptions implements Runnable {
     }
 
     /**
-     * Builds only the subcommand that the arguments select if the type is a {@link CommandGroup}, and otherwise the
+     * Builds only the subcommand that the arguments select if the type is a {@link ParentCommand}, and otherwise the
      * whole command.
      */
-    private static CommandLine calledPart(Class<?> type, List<String> words) {
-        if (!CommandGroup.class.isAssignableFrom(type)) {
+    private static CommandLine selectedCommand(Class<?> type, List<String> words) {
+        if (!ParentCommand.class.isAssignableFrom(type)) {
             return new CommandLine(type);
         }
-        return GlobalOptions.skip(words.subList(1, words.size())).stream()
+        return GlobalOptionPreprocessor.skip(words.subList(1, words.size())).stream()
                 .findFirst()
                 .flatMap(name -> named(List.of(type.getAnnotation(Command.class).subcommands()), name))
                 .map(called -> new CommandLine(CommandSpec.create().name(words.get(0))).addSubcommand(called))
@@ -184,7 +184,7 @@ public final class ArgosyMain extends MainOptions implements Runnable {
     }
 
     public static void main(String[] args) {
-        if (ServerCommand.runs(args)) {
+        if (RunServerCommand.tryRun(args)) {
             return;
         }
         if (System.getProperty("logback.configurationFile") == null) {
@@ -203,8 +203,8 @@ public final class ArgosyMain extends MainOptions implements Runnable {
         StandardOutput err = StandardOutput.err();
         int code;
         try {
-            String[] words = withoutFalseHelp(CommandWords.of(args, localeCharset()));
-            code = commandLineFor(words, Surroundings.ofUser(System.getenv()))
+            String[] words = normalizeHelp(ArgumentDecoder.of(args, localeCharset()));
+            code = commandLineFor(words, CliEnvironment.ofUser(System.getenv()))
                     .setOut(out)
                     .setErr(err)
                     .execute(words);
@@ -212,10 +212,10 @@ public final class ArgosyMain extends MainOptions implements Runnable {
             err.println("argosy: " + e.getMessage());
             code = e.exitCode();
         }
-        if (code == ExitCodes.OK && out.checkError() && out.kind() != StandardOutput.Kind.PIPE) {
+        if (code == CliExitCodes.OK && out.checkError() && out.kind() != StandardOutput.Destination.PIPE) {
             err.println("argosy: cannot write the output (" + out.failure()
                     + "); check the file or device that standard output is redirected to");
-            return ExitCodes.FAILED;
+            return CliExitCodes.FAILED;
         }
         return code;
     }
@@ -224,7 +224,7 @@ public final class ArgosyMain extends MainOptions implements Runnable {
      * Rewrites {@code help a b} to {@code a b --help}. Drops the arguments after an unknown command, so that
      * {@code --help} fails too: scripts use it to test whether a command exists.
      */
-    static String[] withoutFalseHelp(String[] words) {
+    static String[] normalizeHelp(String[] words) {
         if (words.length > 2 && words[0].equals("help")) {
             String[] asked = Arrays.copyOfRange(words, 1, words.length + 1);
             asked[words.length - 1] = "--help";

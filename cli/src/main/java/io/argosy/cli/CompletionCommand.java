@@ -1,6 +1,6 @@
 package io.argosy.cli;
 
-import io.argosy.cli.connection.MainOptions;
+import io.argosy.cli.connection.RootCommandOptions;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;
@@ -95,14 +95,14 @@ final class CompletionCommand implements Runnable {
 
     private List<String> candidates() {
         String[] typed = Stream.concat(words.stream(), Stream.of(CURSOR)).toArray(String[]::new);
-        CommandLine root = ArgosyMain.commandLineFor(typed, MainOptions.surroundingsOf(spec));
+        CommandLine root = ArgosyMain.commandLineFor(typed, RootCommandOptions.environmentOf(spec));
         // Tolerate parse errors, because the user is still typing the command line.
         withSubcommands(root)
                 .forEach(command -> command.getCommandSpec().parser().collectErrors(true));
         for (CommandLine command : root.parseArgs(typed).asCommandLineList()) {
             for (ArgSpec arg : command.getCommandSpec().args()) {
                 if (arg.originalStringValues().contains(CURSOR)) {
-                    return NameKind.of(arg)
+                    return ResourceNameKind.of(arg)
                             .map(kind -> kind.names(command.getCommandSpec()))
                             .orElse(List.of());
                 }

@@ -1,6 +1,6 @@
 package io.argosy.cli;
 
-import io.argosy.admin.format.Json;
+import io.argosy.admin.format.JsonDocuments;
 import io.argosy.cli.output.OutputOptions;
 import io.argosy.server.process.ServerVersion;
 import picocli.CommandLine.Command;
@@ -25,9 +25,9 @@ final class VersionCommand implements Runnable, IVersionProvider {
 
     @Override
     public void run() {
-        common.tell(
+        common.showText(
                 "Version",
-                Json.object()
+                JsonDocuments.object()
                         .put("argosy", ServerVersion.current())
                         .put("java", Runtime.version().toString()),
                 "argosy " + ServerVersion.current() + " (Java " + Runtime.version() + ")");

@@ -4,7 +4,7 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.argosy.cli.connection.CommonOptions;
+import io.argosy.cli.connection.ClusterConnectionOptions;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.ClusterDescription.Replica;
 import io.argosy.proto.v1.AdminGrpc.AdminBlockingStub;
@@ -46,7 +46,7 @@ final class AdminClientTest {
     @Command(name = "asking")
     private static final class Asking {
         @Mixin
-        private final CommonOptions common = new CommonOptions();
+        private final ClusterConnectionOptions common = new ClusterConnectionOptions();
     }
 
     private final AtomicLong nanos = new AtomicLong();
@@ -61,7 +61,7 @@ final class AdminClientTest {
                     .mapToObj(id -> new Replica(id, "", "", true))
                     .toList());
 
-    private final AdminDoor door = new AdminDoor() {
+    private final AdminTransport door = new AdminTransport() {
         @Override
         public String address(Replica replica) {
             return "127.0.0.1:" + replica.replicaId();
@@ -90,11 +90,11 @@ final class AdminClientTest {
 
         @Override
         public CommandFailure explain(String address, Status status) {
-            return CommandFailure.silent(address + " is silent");
+            return CommandFailure.noResponse(address + " is silent");
         }
 
         @Override
-        public boolean refusesForAll() {
+        public boolean isRejectionFinal() {
             return false;
         }
     };
@@ -126,8 +126,8 @@ final class AdminClientTest {
                 admin -> admin.ask(group, this::call),
                 admin -> admin.askOnce(group, this::call),
                 admin -> admin.askAt("127.0.0.1:1", this::call),
-                admin -> admin.patiently(() -> admin.askAt("127.0.0.1:1", this::call)),
-                admin -> admin.patiently(() -> admin.ask(group, this::call)));
+                admin -> admin.withRetries(() -> admin.askAt("127.0.0.1:1", this::call)),
+                admin -> admin.withRetries(() -> admin.ask(group, this::call)));
         for (State state : List.of(State.FROZEN, State.MUTE, State.FAR)) {
             for (Consumer<AdminClient> question : questions) {
                 try (AdminClient admin = admin(state, state, state)) {

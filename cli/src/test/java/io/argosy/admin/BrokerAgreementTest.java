@@ -2,8 +2,8 @@ package io.argosy.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.admin.query.LifeWords;
-import io.argosy.broker.leader.timer.OrphanChecks;
+import io.argosy.admin.query.MessageTraceFormat;
+import io.argosy.broker.leader.timer.TransactionCheckScheduler;
 import org.junit.jupiter.api.Test;
 
 /** The admin library does not depend on the broker, so it repeats a limit that must match the broker's. */
@@ -11,9 +11,9 @@ final class BrokerAgreementTest {
 
     @Test
     void aTransactionIsParkedAtTheSameAgeAsOnTheBroker() {
-        long limitMillis = LifeWords.PARKED_AFTER.toMillis();
+        long limitMillis = MessageTraceFormat.PARKED_AFTER.toMillis();
 
-        assertThat(OrphanChecks.isParked(limitMillis)).isFalse();
-        assertThat(OrphanChecks.isParked(limitMillis + 1)).isTrue();
+        assertThat(TransactionCheckScheduler.isParked(limitMillis)).isFalse();
+        assertThat(TransactionCheckScheduler.isParked(limitMillis + 1)).isTrue();
     }
 }

@@ -32,7 +32,7 @@ import io.argosy.embedded.PortClaim;
 import io.argosy.namesrv.Namesrv;
 import io.argosy.proto.v2.Code;
 import io.argosy.server.config.HostPort;
-import io.argosy.wire.route.Placement;
+import io.argosy.wire.route.TopicPlacementPolicy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -188,7 +188,8 @@ final class AdminOfProgramsTest {
                 3,
                 () -> assertThat(admin.createTopic("steps", options)).isTrue());
 
-        List<String> place = Placement.order("steps", BOTH, group -> group).subList(0, 1);
+        List<String> place =
+                TopicPlacementPolicy.order("steps", BOTH, group -> group).subList(0, 1);
         assertThat(admin.createTopic("steps")).isFalse();
         assertThat(admin.describeTopic("steps"))
                 .contains(new TopicDescription(
@@ -223,7 +224,8 @@ final class AdminOfProgramsTest {
 
     @Test
     void aTopicThatLiesElsewhereIsNotCreatedOnceMore() {
-        String other = Placement.order("placed", BOTH, group -> group).get(1);
+        String other =
+                TopicPlacementPolicy.order("placed", BOTH, group -> group).get(1);
         admin.inBrokerGroups(other).createTopic("placed");
 
         assertThat(admin.createTopic("placed")).isFalse();
@@ -430,8 +432,9 @@ final class AdminOfProgramsTest {
                 .isTrue();
         String forTheDead = IntStream.range(0, 100)
                 .mapToObj(i -> "new-" + i)
-                .filter(name ->
-                        Placement.order(name, BOTH, group -> group).get(0).equals("g2"))
+                .filter(name -> TopicPlacementPolicy.order(name, BOTH, group -> group)
+                        .get(0)
+                        .equals("g2"))
                 .findFirst()
                 .orElseThrow();
         assertThat(admin.createTopic(forTheDead)).isTrue();

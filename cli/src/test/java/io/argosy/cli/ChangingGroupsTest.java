@@ -3,7 +3,7 @@ package io.argosy.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.argosy.admin.ExitCodes;
+import io.argosy.admin.CliExitCodes;
 import java.nio.file.Files;
 import java.util.List;
 import java.util.Map;
@@ -34,22 +34,22 @@ final class ChangingGroupsTest extends GrowingCluster {
                 "group describe patient")) {
             // It is not waited for: all of these together may take less time than each is given.
             Run rest = run("10m", "g1", List.of(line.split(" ", -1)));
-            assertThat(rest.code()).as(rest.err()).isEqualTo(ExitCodes.PARTIAL);
+            assertThat(rest.code()).as(rest.err()).isEqualTo(CliExitCodes.PARTIAL);
             assertThat(rest.out()).isNotEmpty();
             assertThat(rest.err()).contains("warning: broker group g2 was skipped: ");
         }
         Run status = run("cluster status");
         assertThat(status.out()).contains("g2/1");
-        assertThat(status.code()).isEqualTo(ExitCodes.PARTIAL);
-        fails(ExitCodes.NOT_REACHABLE, "topic delete kept --yes", "g2 is unreachable");
-        fails(ExitCodes.NOT_REACHABLE, "topic undelete kept", "so nothing was restored");
-        fails(ExitCodes.NOT_REACHABLE, "group delete patient --yes", "g2 is unreachable");
-        fails(ExitCodes.NOT_REACHABLE, "topic create steps --type fifo", "g2 is unreachable");
+        assertThat(status.code()).isEqualTo(CliExitCodes.PARTIAL);
+        fails(CliExitCodes.NOT_REACHABLE, "topic delete kept --yes", "g2 is unreachable");
+        fails(CliExitCodes.NOT_REACHABLE, "topic undelete kept", "so nothing was restored");
+        fails(CliExitCodes.NOT_REACHABLE, "group delete patient --yes", "g2 is unreachable");
+        fails(CliExitCodes.NOT_REACHABLE, "topic create steps --type fifo", "g2 is unreachable");
         // Both count on knowing all places of the topic.
-        fails(ExitCodes.NOT_REACHABLE, "topic alter kept --queues 20", "g2 is unreachable");
-        fails(ExitCodes.NOT_REACHABLE, "topic alter kept --type fifo", "g2 is unreachable");
-        fails(ExitCodes.OK, "topic alter kept --retention 1h", "g2 will apply these settings");
-        fails(ExitCodes.OK, "group alter patient --attempts 40", "g2 will apply these settings");
+        fails(CliExitCodes.NOT_REACHABLE, "topic alter kept --queues 20", "g2 is unreachable");
+        fails(CliExitCodes.NOT_REACHABLE, "topic alter kept --type fifo", "g2 is unreachable");
+        fails(CliExitCodes.OK, "topic alter kept --retention 1h", "g2 will apply these settings");
+        fails(CliExitCodes.OK, "group alter patient --attempts 40", "g2 will apply these settings");
 
         // A further place with the defaults, as a first message makes it once the routes have expired.
         json("topic create lonely");
@@ -86,8 +86,8 @@ final class ChangingGroupsTest extends GrowingCluster {
         assertThat(text("topic create payments", "brokerGroup")).isEqualTo("g3");
         assertThat(text("topic create t", "brokerGroup")).isEqualTo("g2");
 
-        fails(ExitCodes.REFUSED, "topic spread steps", "is of type fifo");
-        fails(ExitCodes.OK, "topic spread --all --queues 1", "steps was not spread, because it is a FIFO topic");
+        fails(CliExitCodes.REFUSED, "topic spread steps", "is of type fifo");
+        fails(CliExitCodes.OK, "topic spread --all --queues 1", "steps was not spread, because it is a FIFO topic");
         assertThat(ofQueues("t", "")).isEqualTo(Map.of("g1", 1L, "g2", 8L, "g3", 1L));
         assertThat(ofQueues("steps", "")).containsOnlyKeys("g1");
     }
@@ -106,7 +106,7 @@ final class ChangingGroupsTest extends GrowingCluster {
 
         for (String kind : List.of("topic", "group")) {
             await().atMost(PATIENCE).untilAsserted(() -> json(kind + " create taken --broker-group g3"));
-            fails(ExitCodes.REFUSED, kind + " undelete taken --replace", "taken in g3, so nothing was restored");
+            fails(CliExitCodes.REFUSED, kind + " undelete taken --replace", "taken in g3, so nothing was restored");
             json(kind + " describe taken --broker-group g3");
             assertThat(json(kind + " list --deleted").get("items").findValuesAsText("name"))
                     .contains("taken");
@@ -136,14 +136,14 @@ final class ChangingGroupsTest extends GrowingCluster {
         // Nor does a new group let strangers in until it has copied that.
         start(4);
         await().atMost(PATIENCE)
-                .until(() -> run("topic create late --broker-group g4").code() == ExitCodes.OK);
+                .until(() -> run("topic create late --broker-group g4").code() == CliExitCodes.OK);
         assertThat(run("produce late -m a").err()).contains("it sends no access key");
 
         kill("g1", "g2");
         Run spread = run("g2", "topic", "spread", "there");
         assertThat(spread.err()).contains("would miss messages");
-        assertThat(spread.code()).isEqualTo(ExitCodes.NOT_REACHABLE);
-        assertThat(run("1s", "g2", List.of("user", "create", "second")).code()).isEqualTo(ExitCodes.NOT_REACHABLE);
+        assertThat(spread.code()).isEqualTo(CliExitCodes.NOT_REACHABLE);
+        assertThat(run("1s", "g2", List.of("user", "create", "second")).code()).isEqualTo(CliExitCodes.NOT_REACHABLE);
 
         assertThat(run("10s", "g2", List.of("cluster", "home", "g2")).code()).isZero();
         assertThat(run("10s", "g2", List.of("user", "create", "second")).code()).isZero();

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.argosy.admin.ExitCodes;
+import io.argosy.admin.CliExitCodes;
 import io.argosy.admin.format.Durations;
 import io.argosy.cli.basics.DurationConverter;
 import java.io.IOException;
@@ -79,10 +79,9 @@ final class CliContractTest {
 
     @Test
     void helpForACommandThatIsNoneIsNone() {
-        assertThat(ArgosyMain.withoutFalseHelp(new String[] {"grup", "--help"})).containsExactly("grup");
-        assertThat(ArgosyMain.withoutFalseHelp(new String[] {"group", "--help"}))
-                .containsExactly("group", "--help");
-        assertThat(ArgosyMain.withoutFalseHelp(new String[] {"help", "group", "delete"}))
+        assertThat(ArgosyMain.normalizeHelp(new String[] {"grup", "--help"})).containsExactly("grup");
+        assertThat(ArgosyMain.normalizeHelp(new String[] {"group", "--help"})).containsExactly("group", "--help");
+        assertThat(ArgosyMain.normalizeHelp(new String[] {"help", "group", "delete"}))
                 .containsExactly("group", "delete", "--help");
     }
 
@@ -166,7 +165,7 @@ final class CliContractTest {
                 List.of("version", "-o", "xml"))) {
             Run run = Run.of(args.toArray(String[]::new));
 
-            assertThat(run.code()).as(args.toString()).isEqualTo(ExitCodes.USAGE);
+            assertThat(run.code()).as(args.toString()).isEqualTo(CliExitCodes.USAGE);
             assertThat(run.err()).contains("argosy: ").contains("--help");
             assertThat(run.out()).isEmpty();
         }
@@ -214,7 +213,7 @@ final class CliContractTest {
                         secret.toString()))) {
             Run run = Run.of(args.toArray(String[]::new));
 
-            assertThat(run.code()).as(args + ": " + run.err()).isEqualTo(ExitCodes.NOT_REACHABLE);
+            assertThat(run.code()).as(args + ": " + run.err()).isEqualTo(CliExitCodes.NOT_REACHABLE);
             assertThat(run.err()).contains(NOBODY);
             assertThat(run.out()).doesNotContain("Exception");
             assertThat(run.err()).doesNotContain("Exception");
@@ -232,7 +231,7 @@ final class CliContractTest {
                 List.of("consume", "t", "--tls-ca", "none.pem"))) {
             Run run = Run.of(args.toArray(String[]::new));
 
-            assertThat(run.code()).as(args + ": " + run.err()).isEqualTo(ExitCodes.USAGE);
+            assertThat(run.code()).as(args + ": " + run.err()).isEqualTo(CliExitCodes.USAGE);
             assertThat(run.err()).doesNotContain("Exception");
         }
     }
@@ -241,7 +240,7 @@ final class CliContractTest {
     void endpointsMayStandInFrontOfTheCommand() {
         Run run = Run.of("-e", NOBODY, "consume", "t", "--timeout", "500ms");
 
-        assertThat(run.code()).isEqualTo(ExitCodes.NOT_REACHABLE);
+        assertThat(run.code()).isEqualTo(CliExitCodes.NOT_REACHABLE);
         assertThat(run.err()).contains(NOBODY).contains("connection refused").doesNotContain("finishConnect");
     }
 
@@ -300,7 +299,7 @@ final class CliContractTest {
     void aBadPropertyIsExplainedOnce() {
         Run run = Run.of("produce", "t", "-m", "a", "--property", "novalue");
 
-        assertThat(run.code()).isEqualTo(ExitCodes.USAGE);
+        assertThat(run.code()).isEqualTo(CliExitCodes.USAGE);
         assertThat(run.err()).contains("--property").doesNotContain("option option");
     }
 
@@ -308,7 +307,7 @@ final class CliContractTest {
     void adminCommandsWithoutTheSecretSayHowToGiveIt() {
         Run run = Run.of("topic", "list");
 
-        assertThat(run.code()).isEqualTo(ExitCodes.USAGE);
+        assertThat(run.code()).isEqualTo(CliExitCodes.USAGE);
         assertThat(run.err()).contains("--secret-file");
     }
 
@@ -318,7 +317,7 @@ final class CliContractTest {
 
         Run run = Run.of("topic", "list", "--secret-file", secret.toString());
 
-        assertThat(run.code()).isEqualTo(ExitCodes.USAGE);
+        assertThat(run.code()).isEqualTo(CliExitCodes.USAGE);
         assertThat(run.err()).contains("16");
     }
 
@@ -326,7 +325,7 @@ final class CliContractTest {
     void deletingATopicNeedsYes() {
         Run run = Run.of("topic", "delete", "t");
 
-        assertThat(run.code()).isEqualTo(ExitCodes.USAGE);
+        assertThat(run.code()).isEqualTo(CliExitCodes.USAGE);
         assertThat(run.err()).contains("--yes");
     }
 

@@ -2,8 +2,8 @@ package io.argosy.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.admin.ExitCodes;
-import io.argosy.cli.connection.CommonOptions;
+import io.argosy.admin.CliExitCodes;
+import io.argosy.cli.connection.ClusterConnectionOptions;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -23,8 +23,8 @@ final class CommandLineMistakesTest {
 
             List<CommandLine> called = root.parseArgs(words).asCommandLineList();
 
-            CommonOptions options =
-                    CommonOptions.of(called.get(2).getCommandSpec()).orElseThrow();
+            ClusterConnectionOptions options =
+                    ClusterConnectionOptions.of(called.get(2).getCommandSpec()).orElseThrow();
             assertThat(options.output().isTable()).as(line).isFalse();
             assertThat(options.timeout()).as(line).isEqualTo(Duration.ofSeconds(5));
             assertThat(options.clusterOptions())
@@ -61,7 +61,7 @@ final class CommandLineMistakesTest {
     private static void assertSuggests(String line, String error, String suggestion) {
         Run run = Run.of(line.split(" ", -1));
 
-        assertThat(run.code()).as(line).isEqualTo(ExitCodes.USAGE);
+        assertThat(run.code()).as(line).isEqualTo(CliExitCodes.USAGE);
         assertThat(run.err()).as(line).contains("argosy: " + error, "Did you mean: " + suggestion + "?");
     }
 }

@@ -7,15 +7,15 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.argosy.admin.ClusterAccess;
-import io.argosy.admin.ExitCodes;
-import io.argosy.admin.health.Limit;
-import io.argosy.admin.health.TroubleKind;
-import io.argosy.admin.health.TroubleKind.Page;
-import io.argosy.cli.connection.CommonOptions;
-import io.argosy.console.Backend;
-import io.argosy.console.Console;
-import io.argosy.server.ops.HttpServers;
+import io.argosy.admin.CliExitCodes;
+import io.argosy.admin.ClusterConnectionConfig;
+import io.argosy.admin.health.AlertThreshold;
+import io.argosy.admin.health.HealthIssueKind;
+import io.argosy.admin.health.HealthIssueKind.ConsolePage;
+import io.argosy.cli.connection.ClusterConnectionOptions;
+import io.argosy.console.ConsoleBackend;
+import io.argosy.console.WebConsoleServer;
+import io.argosy.server.ops.HttpServerFactory;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -117,14 +117,14 @@ final class EveryTroubleTest {
     private static final Set<String> MEASURED = Set.of("GROWS", "STANDS", "STAYS", "SHRINKS");
 
     /** Why a kind has no alert. */
-    private static final Map<TroubleKind, String> WITHOUT_ALERT = Map.of(
-            TroubleKind.NOT_KNOWN, "it is of the one who asks",
-            TroubleKind.UNPROTECTED, "it is a choice",
-            TroubleKind.FIFO_TOPIC_SPLIT, "no single server has a metric for it",
-            TroubleKind.DIFFERENT_FILTERS, "a rolling update causes it, and there is no metric for it",
-            TroubleKind.SAME_CLIENT_ID, "there is no metric for it",
-            TroubleKind.DISJOINT_SUBSCRIPTIONS, "it is advice",
-            TroubleKind.KEEPS, "it is none");
+    private static final Map<HealthIssueKind, String> WITHOUT_ALERT = Map.of(
+            HealthIssueKind.NOT_KNOWN, "it is of the one who asks",
+            HealthIssueKind.UNPROTECTED, "it is a choice",
+            HealthIssueKind.FIFO_TOPIC_SPLIT, "no single server has a metric for it",
+            HealthIssueKind.DIFFERENT_FILTERS, "a rolling update causes it, and there is no metric for it",
+            HealthIssueKind.SAME_CLIENT_ID, "there is no metric for it",
+            HealthIssueKind.DISJOINT_SUBSCRIPTIONS, "it is advice",
+            HealthIssueKind.KEEPS, "it is none");
 
     @TempDir
     private static Path folder;
@@ -182,8 +182,8 @@ final class EveryTroubleTest {
 
     @Test
     void eachKindHasItsScene() {
-        assertThat(EnumSet.complementOf(EnumSet.of(TroubleKind.NO_BROKER, TroubleKind.KEEPS)))
-                .extracting(TroubleKind::name)
+        assertThat(EnumSet.complementOf(EnumSet.of(HealthIssueKind.NO_BROKER, HealthIssueKind.KEEPS)))
+                .extracting(HealthIssueKind::name)
                 .hasSameElementsAs(THINGS.keySet());
     }
 
@@ -194,7 +194,7 @@ final class EveryTroubleTest {
         Run status = run("cluster", "status", "-o", "json");
 
         assertThat(named(status.json().get("troubles"))).isEqualTo(listed(true));
-        assertThat(status.code()).isEqualTo(ExitCodes.PARTIAL);
+        assertThat(status.code()).isEqualTo(CliExitCodes.PARTIAL);
         String text = run("cluster", "status").out();
         for (JsonNode trouble : status.json().get("troubles")) {
             if (!trouble.get("code").asText().equals("LATE")) {
@@ -233,8 +233,8 @@ final class EveryTroubleTest {
         cluster.show("shop");
         Map<String, Set<String>> expected = new HashMap<>(Map.of("well", Set.of("KEEPS well")));
         THINGS.forEach((kind, thing) -> {
-            if (Set.of(Page.GROUPS, Page.DEAD)
-                    .contains(TroubleKind.valueOf(kind).page())) {
+            if (Set.of(ConsolePage.GROUPS, ConsolePage.DEAD)
+                    .contains(HealthIssueKind.valueOf(kind).page())) {
                 // That a group stands still takes a minute to tell.
                 expected.computeIfAbsent(thing, first -> new TreeSet<>())
                         .add((kind.equals("STANDS") ? "LATE" : kind) + " " + thing);
@@ -278,13 +278,14 @@ final class EveryTroubleTest {
         ParseResult parsed = ArgosyMain.commandLine()
                 .parseArgs(Stream.concat(Stream.of("console"), cluster.options().stream())
                         .toArray(String[]::new));
-        ClusterAccess access = CommonOptions.of(parsed.subcommand().commandSpec())
+        ClusterConnectionConfig access = ClusterConnectionOptions.of(
+                        parsed.subcommand().commandSpec())
                 .orElseThrow()
                 .access()
                 .unattended();
-        Backend commands = Backend.of(access);
-        try (Console console = Console.start(
-                HttpServers.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), "console"),
+        ConsoleBackend commands = ConsoleBackend.of(access);
+        try (WebConsoleServer console = WebConsoleServer.start(
+                HttpServerFactory.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), "console"),
                 commands,
                 (user, secret) -> commands,
                 () -> Instant.ofEpochSecond(60 * cluster.looks.get() + 1),
@@ -296,20 +297,20 @@ final class EveryTroubleTest {
             JsonNode overview = overview(console);
             Map<String, Integer> marks = new HashMap<>();
             for (String each : listed(false)) {
-                TroubleKind kind = TroubleKind.valueOf(each.substring(0, each.indexOf(' ')));
-                if (kind.level().needsSomebody()) {
+                HealthIssueKind kind = HealthIssueKind.valueOf(each.substring(0, each.indexOf(' ')));
+                if (kind.level().needsAttention()) {
                     marks.merge(kind.page().name().toLowerCase(Locale.ROOT), 1, Integer::sum);
                 }
             }
             assertThat(marks)
-                    .hasSize(Page.values().length)
+                    .hasSize(ConsolePage.values().length)
                     .allSatisfy((page, count) -> assertThat(
                                     overview.at("/marks/" + page + "/count").asInt())
                             .isEqualTo(count));
             assertThat(overview.at("/marks/groups/kind").asText()).isEqualTo("wrong");
             assertThat(overview.at("/marks/transactions/kind").asText()).isEqualTo("late");
             String words = ask(console, "troubles.js", Optional.empty());
-            assertThat(TroubleKind.values())
+            assertThat(HealthIssueKind.values())
                     .allSatisfy(kind -> assertThat(words).contains("\n  " + kind + ": "));
 
             cluster.show();
@@ -323,7 +324,7 @@ final class EveryTroubleTest {
     }
 
     /** After a change, also one that fails, the console looks again at once. */
-    private JsonNode overview(Console console) throws Exception {
+    private JsonNode overview(WebConsoleServer console) throws Exception {
         JsonNode overview = new ObjectMapper().readTree(ask(console, "api/overview", Optional.empty()));
         if (overview.path("at").asLong() != askedAt) {
             askedAt = overview.path("at").asLong();
@@ -332,7 +333,7 @@ final class EveryTroubleTest {
         return overview;
     }
 
-    private String ask(Console console, String path, Optional<String> body) throws Exception {
+    private String ask(WebConsoleServer console, String path, Optional<String> body) throws Exception {
         String address = console.address("127.0.0.1");
         HttpRequest.Builder request = HttpRequest.newBuilder(URI.create(address.replaceFirst("\\?.*", path)))
                 .header("X-Argosy-Console", address.replaceFirst(".*token=", ""));
@@ -357,8 +358,9 @@ final class EveryTroubleTest {
         }
 
         assertThat(troubles)
-                .extracting(trouble -> TroubleKind.valueOf(trouble.get("code").asText()))
-                .containsAll(EnumSet.complementOf(EnumSet.of(TroubleKind.STANDS)));
+                .extracting(
+                        trouble -> HealthIssueKind.valueOf(trouble.get("code").asText()))
+                .containsAll(EnumSet.complementOf(EnumSet.of(HealthIssueKind.STANDS)));
         assertThat(TroubleWords.faults(troubles, scripts)).isEmpty();
     }
 
@@ -370,13 +372,15 @@ final class EveryTroubleTest {
                 .as("argosy generate alerts makes the file")
                 .isEqualTo(file);
         assertThat(Run.of("generate", "alerts", "--late=5m").out()).isEqualTo(file.replace(") > 900", ") > 300"));
-        assertThat(Limit.values()).flatExtracting(Limit::alerts).isSubsetOf(alerts.keySet());
+        assertThat(AlertThreshold.values())
+                .flatExtracting(AlertThreshold::alerts)
+                .isSubsetOf(alerts.keySet());
     }
 
     @Test
     void eachKindHasAnAlertAndEachAlertAKind() {
         Set<String> named = new TreeSet<>();
-        for (TroubleKind kind : TroubleKind.values()) {
+        for (HealthIssueKind kind : HealthIssueKind.values()) {
             assertThat(kind.alerts().isEmpty()).as(kind.name()).isEqualTo(WITHOUT_ALERT.containsKey(kind));
             named.addAll(kind.alerts());
         }

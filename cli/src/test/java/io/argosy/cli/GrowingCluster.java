@@ -73,9 +73,9 @@ abstract class GrowingCluster {
                         secret,
                         List.of(namesrv.registrationAddress()))
                 .withRaft(new BrokerConfig.Raft(
-                        RaftConfig.Timing.relaxed(1),
-                        RaftConfig.Limits.DEFAULT,
-                        new RaftConfig.Storage(RaftConfig.Flush.FSYNC, 4 << 20, 1L << 30)));
+                        RaftConfig.ElectionTiming.relaxed(1),
+                        RaftConfig.ReplicationLimits.DEFAULT,
+                        new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 4 << 20, 1L << 30)));
         Broker broker = Broker.start(one.withGroup(group), (exitCode, cause) -> {
             throw new AssertionError(group + " failed", cause);
         });

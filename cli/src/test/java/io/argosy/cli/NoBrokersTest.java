@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.argosy.admin.ExitCodes;
+import io.argosy.admin.CliExitCodes;
 import io.argosy.embedded.PortClaim;
 import io.argosy.namesrv.Namesrv;
 import java.io.IOException;
@@ -69,7 +69,7 @@ final class NoBrokersTest {
         for (String command : COMMANDS) {
             Run run = run(command);
 
-            assertThat(run.code()).as(command + ": " + run.err()).isEqualTo(ExitCodes.NOT_REACHABLE);
+            assertThat(run.code()).as(command + ": " + run.err()).isEqualTo(CliExitCodes.NOT_REACHABLE);
             assertThat(run.err()).as(command).contains("no broker group is registered");
             assertThat(run.out()).as(command).isEmpty();
         }
@@ -90,7 +90,7 @@ final class NoBrokersTest {
 
             JsonNode error = new ObjectMapper().readTree(run.err());
             assertThat(run.out()).isEmpty();
-            assertThat(error.get("exitCode").asInt()).isEqualTo(ExitCodes.NOT_REACHABLE);
+            assertThat(error.get("exitCode").asInt()).isEqualTo(CliExitCodes.NOT_REACHABLE);
             assertThat(error.get("message").asText()).contains("no broker group is registered");
         }
     }

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.argosy.admin.ExitCodes;
-import io.argosy.admin.QueueReading;
+import io.argosy.admin.CliExitCodes;
+import io.argosy.admin.TopicBrowser;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.PullConsumer;
 import io.argosy.client.QueueRef;
@@ -110,7 +110,7 @@ final class RedriveCommandTest extends GrowingCluster {
         try (ArgosyClient client = client("g1")) {
             assertThat(pulledOffsets(client, "billing", 3)).containsExactly(0L, 1L, 2L);
             assertThat(pulledOffsets(client, "mail", 3)).containsExactly(0L, 1L);
-            assertThat(pulledOffsets(client, QueueReading.READER_GROUP, 3)).containsExactly(0L, 1L, 2L);
+            assertThat(pulledOffsets(client, TopicBrowser.READER_GROUP, 3)).containsExactly(0L, 1L, 2L);
 
             assertThat(json("dlq redrive billing").get("otherGroups").toString())
                     .isEqualTo("[\"mail\"]");
@@ -136,8 +136,8 @@ final class RedriveCommandTest extends GrowingCluster {
         json("group seek packing parcels --to-earliest --broker-group g3");
         json("dlq move packing parcels 0 0 --broker-group g3");
 
-        fails(ExitCodes.REFUSED, "dlq redrive packing --only-this-group --dry-run --broker-group g3", "level");
-        fails(ExitCodes.REFUSED, "dlq redrive packing --only-this-group --broker-group g3", "level");
+        fails(CliExitCodes.REFUSED, "dlq redrive packing --only-this-group --dry-run --broker-group g3", "level");
+        fails(CliExitCodes.REFUSED, "dlq redrive packing --only-this-group --broker-group g3", "level");
 
         assertThat(text("dlq redrive packing --broker-group g3", "messages")).isEqualTo("1");
     }

@@ -2,9 +2,9 @@ package io.argosy.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.admin.ExitCodes;
+import io.argosy.admin.CliExitCodes;
 import io.argosy.proto.v1.ClusterSettings;
-import io.argosy.wire.access.SecretKeeper;
+import io.argosy.wire.access.UserSecretCipher;
 import io.argosy.wire.auth.ClusterSecret;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -53,17 +53,18 @@ final class RekeyTest {
     void olderSecretOpensNothingOnceTheChangeIsOver() throws IOException {
         Files.writeString(groups.secretFile, before + "\n---\n" + NEXT + "\n");
         groups.lookAtSecretFile();
-        SecretKeeper stolen = SecretKeeper.of(settings(), secret(before)).orElseThrow();
+        UserSecretCipher stolen =
+                UserSecretCipher.of(settings(), secret(before)).orElseThrow();
 
         Run run = groups.run("cluster", "rekey", "--end");
 
         assertThat(run.code()).as(run.err()).isZero();
         assertThat(run.out()).contains("remove the older secret and the --- line from the secret file");
-        assertThat(SecretKeeper.of(settings(), secret(before))).isEmpty();
-        SecretKeeper keeper = SecretKeeper.of(settings(), secret(NEXT)).orElseThrow();
+        assertThat(UserSecretCipher.of(settings(), secret(before))).isEmpty();
+        UserSecretCipher keeper = UserSecretCipher.of(settings(), secret(NEXT)).orElseThrow();
         assertThat(settings().getUsers(0).getSecretsList()).hasSize(2).allSatisfy(each -> {
-            assertThat(keeper.open(each)).isPresent();
-            assertThat(stolen.open(each)).as("with the key of before").isEmpty();
+            assertThat(keeper.decrypt(each)).isPresent();
+            assertThat(stolen.decrypt(each)).as("with the key of before").isEmpty();
         });
 
         Files.writeString(groups.secretFile, NEXT);
@@ -78,7 +79,7 @@ final class RekeyTest {
 
         Run run = groups.run("cluster", "rekey", "--end");
 
-        assertThat(run.code()).isEqualTo(ExitCodes.REFUSED);
+        assertThat(run.code()).isEqualTo(CliExitCodes.REFUSED);
         assertThat(run.err()).contains("replica a/1, replica b/1").contains("nothing was changed");
         assertThat(settings()).isEqualTo(unchanged);
     }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.argosy.admin.AtOnce;
+import io.argosy.admin.ParallelRequests;
 import io.argosy.embedded.DevCluster;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -39,7 +39,9 @@ public record Run(int code, String out, String err) {
 
     /** For commands that each wait out a time; what they printed is in their order. */
     public static List<Run> sideBySide(List<Supplier<Run>> commands) {
-        return AtOnce.ask(commands, Supplier::get).stream().map(Supplier::get).toList();
+        return ParallelRequests.ask(commands, Supplier::get).stream()
+                .map(Supplier::get)
+                .toList();
     }
 
     public JsonNode json() throws IOException {

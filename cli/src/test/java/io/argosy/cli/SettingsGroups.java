@@ -1,7 +1,7 @@
 package io.argosy.cli;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.argosy.broker.leader.access.SettingsTables;
+import io.argosy.broker.leader.access.ClusterSettingsConverter;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.AdminStatus;
@@ -77,7 +77,7 @@ public final class SettingsGroups implements AutoCloseable {
 
     /** As servers do every second. */
     void lookAtSecretFile() {
-        secret.look();
+        secret.reload();
     }
 
     private String endpoints() {
@@ -255,8 +255,8 @@ public final class SettingsGroups implements AutoCloseable {
         }
 
         private boolean isNewer(SettingsTable next) {
-            return table.filter(own -> !SettingsTables.version(next.getStamp())
-                            .isNewerThan(SettingsTables.version(own.getStamp())))
+            return table.filter(own -> !ClusterSettingsConverter.version(next.getStamp())
+                            .isNewerThan(ClusterSettingsConverter.version(own.getStamp())))
                     .isEmpty();
         }
 

@@ -10,7 +10,7 @@ import io.argosy.client.ArgosyClient;
 import io.argosy.embedded.DevCluster;
 import io.argosy.embedded.DevPorts;
 import io.argosy.namesrv.Namesrv;
-import io.argosy.raft.node.FailureHook;
+import io.argosy.raft.node.FatalErrorHandler;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collection;
@@ -28,7 +28,7 @@ public final class TestClusters {
 
     /** @param shape selects the replicas and broker groups */
     public static DevCluster start(Path folder, UnaryOperator<DevPorts> shape) {
-        return ready(DevCluster.startOnFreePorts(folder, shape, FailureHook.HALT));
+        return ready(DevCluster.startOnFreePorts(folder, shape, FatalErrorHandler.HALT));
     }
 
     /** Returns the cluster when it is ready, and closes it if it never is. */
@@ -54,7 +54,7 @@ public final class TestClusters {
         await().untilAsserted(() -> assertThat(ClusterReadiness.problem(
                         brokers.stream().map(Broker::replicaState).toList(),
                         namesrv.clientAddress(),
-                        Feature.LEVEL_KNOWN))
+                        Feature.LEVEL_SUPPORTED))
                 .isEmpty());
     }
 }

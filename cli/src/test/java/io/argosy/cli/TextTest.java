@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.argosy.admin.CommandFailure;
-import io.argosy.admin.format.ControlCharacters;
+import io.argosy.admin.format.ControlCharEscaper;
 import io.argosy.cli.output.StandardOutput;
-import io.argosy.cli.output.StandardOutput.Kind;
+import io.argosy.cli.output.StandardOutput.Destination;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -25,7 +25,7 @@ final class TextTest {
     void wordsThatTheJvmCouldNotReadAreReadFromTheirBytes() {
         byte[] commandLine = "java\0-cp\0x\0Main\0produce\0-m\0Grüße 订单\0\0".getBytes(UTF_8);
 
-        assertThat(CommandWords.read(commandLine, new String[] {"produce", "-m", LOST, ""}, Optional.empty()))
+        assertThat(ArgumentDecoder.read(commandLine, new String[] {"produce", "-m", LOST, ""}, Optional.empty()))
                 .containsExactly("produce", "-m", "Grüße 订单", "");
     }
 
@@ -35,8 +35,8 @@ final class TextTest {
         byte[] commandLine = "java\0-m\0订单\0".getBytes(gbk);
         String[] args = {"-m", LOST};
 
-        assertThat(CommandWords.read(commandLine, args, Optional.of(gbk))).containsExactly("-m", "订单");
-        assertThatThrownBy(() -> CommandWords.read(commandLine, args, Optional.empty()))
+        assertThat(ArgumentDecoder.read(commandLine, args, Optional.of(gbk))).containsExactly("-m", "订单");
+        assertThatThrownBy(() -> ArgumentDecoder.read(commandLine, args, Optional.empty()))
                 .isInstanceOf(CommandFailure.class)
                 .hasMessageContaining("argument 2")
                 .hasMessageContaining("UTF-8");
@@ -46,10 +46,10 @@ final class TextTest {
     void controlCharactersAreShownOnATerminalAndPassElsewhere() {
         String text = "\u001b[31mred\u0007 and \u009b5n\tof\nGrüße";
 
-        assertThat(printed(text, Kind.TERMINAL)).isEqualTo("\\u001b[31mred\\u0007 and \\u009b5n\tof\nGrüße");
-        assertThat(printed(text, Kind.PIPE)).isEqualTo(text);
-        assertThat(printed(text, Kind.FILE)).isEqualTo(text);
-        assertThat(ControlCharacters.shown("two\nlines\tof\r\u001b")).isEqualTo("two\\nlines\\tof\\r\\u001b");
+        assertThat(printed(text, Destination.TERMINAL)).isEqualTo("\\u001b[31mred\\u0007 and \\u009b5n\tof\nGrüße");
+        assertThat(printed(text, Destination.PIPE)).isEqualTo(text);
+        assertThat(printed(text, Destination.FILE)).isEqualTo(text);
+        assertThat(ControlCharEscaper.shown("two\nlines\tof\r\u001b")).isEqualTo("two\\nlines\\tof\\r\\u001b");
     }
 
     @Test
@@ -61,7 +61,7 @@ final class TextTest {
                         throw new IOException("No space left on device");
                     }
                 },
-                Kind.FILE);
+                Destination.FILE);
 
         full.println("text");
 
@@ -69,7 +69,7 @@ final class TextTest {
         assertThat(full.failure()).isEqualTo("No space left on device");
     }
 
-    private static String printed(String text, Kind kind) {
+    private static String printed(String text, Destination kind) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         PrintWriter writer = StandardOutput.escapedOnTerminal(new StandardOutput(bytes, kind));
         writer.print(text);

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.argosy.admin.ExitCodes;
+import io.argosy.admin.CliExitCodes;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.ArgosyException;
 import io.argosy.client.Message;
@@ -103,13 +103,13 @@ final class TwoGroupsTest extends GrowingCluster {
         assertThat(text("topic create both --queues 12 --groups 2", "brokerGroup"))
                 .isEqualTo("g1,g2");
         assertThat(ofQueues("both", "")).isEqualTo(Map.of("g1", 6L, "g2", 6L));
-        fails(ExitCodes.REFUSED, "topic create both", "exists");
+        fails(CliExitCodes.REFUSED, "topic create both", "exists");
         assertThat(text("topic create both --if-not-exists", "queues")).isEqualTo("12");
         assertThat(text("topic alter both --queues +3", "queues")).isEqualTo("15");
-        fails(ExitCodes.REFUSED, "topic alter both --queues 14", "has 15 queues");
-        fails(ExitCodes.REFUSED, "topic alter both --type fifo", "one broker group");
-        fails(ExitCodes.REFUSED, "topic create steps --type fifo --groups 2", "one broker group");
-        fails(ExitCodes.REFUSED, "topic create wide --groups 3", "2 can host it");
+        fails(CliExitCodes.REFUSED, "topic alter both --queues 14", "has 15 queues");
+        fails(CliExitCodes.REFUSED, "topic alter both --type fifo", "one broker group");
+        fails(CliExitCodes.REFUSED, "topic create steps --type fifo --groups 2", "one broker group");
+        fails(CliExitCodes.REFUSED, "topic create wide --groups 3", "2 can host it");
 
         produceUntilAllPlacesHaveSome("both");
         long messages = messages("both");
@@ -117,7 +117,7 @@ final class TwoGroupsTest extends GrowingCluster {
         assertThat(text("group describe billing", "brokerGroup")).isEqualTo("g1,g2");
         assertThat(json("group seek billing both --to-earliest").get("again").asLong())
                 .isEqualTo(messages);
-        fails(ExitCodes.USAGE, "group seek billing both --to-offset 0", "--broker-group");
+        fails(CliExitCodes.USAGE, "group seek billing both --to-offset 0", "--broker-group");
         assertThat(text("group pause billing --for 1h", "brokerGroup")).isEqualTo("g1,g2");
         assertThat(text("dlq redrive billing", "brokerGroup")).isEqualTo("g1,g2");
         assertThat(run("raft status").out()).contains("group g1, term", "group g2, term");
@@ -140,7 +140,10 @@ final class TwoGroupsTest extends GrowingCluster {
         assertThat(text("group describe short-lived", "attempts")).isEqualTo("3");
         assertThat(json("group delete short-lived --for-good --yes").has("until"))
                 .isFalse();
-        fails(ExitCodes.REFUSED, "group undelete short-lived", "no deleted consumer group short-lived can be restored");
+        fails(
+                CliExitCodes.REFUSED,
+                "group undelete short-lived",
+                "no deleted consumer group short-lived can be restored");
         json("topic delete short-lived --deleted --yes");
         assertThat(json("topic list --deleted").get("items")).isEmpty();
     }
@@ -160,7 +163,7 @@ final class TwoGroupsTest extends GrowingCluster {
             assertThat(run("topic delete sales --yes").out()).contains("'argosy topic undelete sales' restores it");
             await().atMost(PATIENCE).until(() -> run("topic describe sales").code() == 0 && messages("sales") > 0);
 
-            fails(ExitCodes.REFUSED, "topic undelete sales", "the name is taken");
+            fails(CliExitCodes.REFUSED, "topic undelete sales", "the name is taken");
             assertThat(run("topic undelete sales --replace").out())
                     .contains("the offsets of accounts", "argosy topic undelete --as=sales-new sales");
             awaitMore(acknowledged);
@@ -180,7 +183,7 @@ final class TwoGroupsTest extends GrowingCluster {
         receive("sales-new", "accounts", messages("sales-new"));
 
         fails(
-                ExitCodes.OK,
+                CliExitCodes.OK,
                 "topic alter sales --retention 1m",
                 "deleted: " + String.format(Locale.ROOT, "%,d", messages("sales")));
         assertThat(text("topic describe sales", "oldRetentionMillis")).isEqualTo("259200000");
@@ -213,7 +216,10 @@ final class TwoGroupsTest extends GrowingCluster {
             running.commit(queue, 2);
             awaitConsumers("counters", 1);
 
-            fails(ExitCodes.REFUSED, "topic undelete stock --replace", " of consumer group counters. They would apply");
+            fails(
+                    CliExitCodes.REFUSED,
+                    "topic undelete stock --replace",
+                    " of consumer group counters. They would apply");
             assertThat(ofQueues("stock", "messages")).isEqualTo(Map.of("g1", 0L, "g2", 2L));
             assertThat(deleted("topic", "stock", "g2")).containsExactly(oldId);
             assertThat(deleted("topic", "stock", "g1")).isEqualTo(inFirst);
@@ -221,14 +227,14 @@ final class TwoGroupsTest extends GrowingCluster {
             // The same in two steps; but the topic that it has read may come back under it.
             json("topic delete stock --yes --broker-group g2");
             fails(
-                    ExitCodes.REFUSED,
+                    CliExitCodes.REFUSED,
                     "topic undelete stock --broker-group g2 --id " + oldId,
                     " of consumer group counters");
             // Nor may one of another name, though it was deleted later.
             json("topic create spare --broker-group g2");
             json("topic delete spare --yes");
             fails(
-                    ExitCodes.REFUSED,
+                    CliExitCodes.REFUSED,
                     "topic undelete spare --as stock --broker-group g2",
                     " of consumer group counters");
             json("topic undelete spare");

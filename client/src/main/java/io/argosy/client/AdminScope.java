@@ -3,7 +3,7 @@ package io.argosy.client;
 import com.google.protobuf.Message;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.internal.AdminCalls;
-import io.argosy.client.internal.Callbacks;
+import io.argosy.client.internal.CallbackScope;
 import io.argosy.client.internal.admin.BrokerGroupAdmin;
 import io.argosy.client.internal.admin.BrokerGroups;
 import io.argosy.proto.v1.AdminCode;
@@ -50,7 +50,7 @@ record AdminScope(AdminCalls calls, Set<String> named) {
     }
 
     Cluster cluster() {
-        Callbacks.refuseToBlock();
+        CallbackScope.checkMayBlock();
         var response = DescribeClusterResponse.newBuilder().addAllGroups(ArgosyClient.await(calls.brokerGroups()));
         Cluster whole = new Cluster(ClusterDescription.of(response.build()).groups().stream()
                 .sorted(Comparator.comparing(Group::name))

@@ -40,7 +40,7 @@ public final class ArgosyAdmin {
     /** Returns an instance that retries each request for this time instead of 30 s. A method sends several requests. */
     public ArgosyAdmin withTimeout(Duration timeout) {
         return new ArgosyAdmin(
-                new AdminScope(scope.calls().withTimeout(Checks.positive(timeout, "timeout")), scope.named()));
+                new AdminScope(scope.calls().withTimeout(ArgumentChecks.positive(timeout, "timeout")), scope.named()));
     }
 
     /** Returns an instance limited to these broker groups, to place a topic or to work while another one is down. */
@@ -65,7 +65,7 @@ public final class ArgosyAdmin {
      *     created it and the response was lost
      */
     public boolean createTopic(String name, TopicOptions options) {
-        return new AdminTopics(scope).create(options.toCreate(Checks.topic(name)));
+        return new TopicAdmin(scope).create(options.toCreate(ArgumentChecks.topic(name)));
     }
 
     /**
@@ -74,7 +74,7 @@ public final class ArgosyAdmin {
      * @throws ArgosyException.Refused with code 40402 if the topic does not exist
      */
     public void alterTopic(String name, TopicOptions options) {
-        new AdminTopics(scope).alter(options.toAlter(name));
+        new TopicAdmin(scope).alter(options.toAlter(name));
     }
 
     /**
@@ -83,17 +83,17 @@ public final class ArgosyAdmin {
      * @return false if the topic does not exist
      */
     public boolean deleteTopic(String name) {
-        return new AdminTopics(scope).delete(name);
+        return new TopicAdmin(scope).delete(name);
     }
 
     /** Describes a topic; empty if it does not exist. */
     public Optional<TopicDescription> describeTopic(String name) {
-        return new AdminTopics(scope).describe(name);
+        return new TopicAdmin(scope).describe(name);
     }
 
     /** Lists all topics by name, including dead-letter queues. */
     public List<TopicDescription> topics() {
-        return new AdminTopics(scope).list();
+        return new TopicAdmin(scope).list();
     }
 
     // --- consumer groups
@@ -104,7 +104,7 @@ public final class ArgosyAdmin {
      * @return false if the consumer group already exists, in which case it is not changed
      */
     public boolean createGroup(String name, GroupOptions options) {
-        return new AdminGroups(scope).create(options.toConfigure(Checks.group(name)));
+        return new ConsumerGroupAdmin(scope).create(options.toConfigure(ArgumentChecks.group(name)));
     }
 
     /**
@@ -113,7 +113,7 @@ public final class ArgosyAdmin {
      * @throws ArgosyException.Refused with code 40403 if the consumer group does not exist
      */
     public void alterGroup(String name, GroupOptions options) {
-        new AdminGroups(scope).alter(options.toConfigure(name));
+        new ConsumerGroupAdmin(scope).alter(options.toConfigure(name));
     }
 
     /**
@@ -123,17 +123,17 @@ public final class ArgosyAdmin {
      * @throws ArgosyException.Refused if the consumer group has connected consumers
      */
     public boolean deleteGroup(String name) {
-        return new AdminGroups(scope).delete(name);
+        return new ConsumerGroupAdmin(scope).delete(name);
     }
 
     /** Returns a consumer group's settings and its offsets in each queue; empty if it does not exist. */
     public Optional<GroupDescription> describeGroup(String name) {
-        return new AdminGroups(scope).describe(name);
+        return new ConsumerGroupAdmin(scope).describe(name);
     }
 
     /** Lists all consumer groups with their lag, sorted by name. */
     public List<GroupLag> groups() {
-        return new AdminGroups(scope).list();
+        return new ConsumerGroupAdmin(scope).list();
     }
 
     // --- seek
@@ -154,27 +154,29 @@ public final class ArgosyAdmin {
      *     does not exist
      */
     public Sought seekToBeginning(String group, String topic) {
-        return new AdminGroups(scope).seek(seek(group, topic).setEarliest(true).build());
+        return new ConsumerGroupAdmin(scope)
+                .seek(seek(group, topic).setEarliest(true).build());
     }
 
     /** As {@link #seekToBeginning}, after the last message. */
     public Sought seekToEnd(String group, String topic) {
-        return new AdminGroups(scope).seek(seek(group, topic).setEarliest(false).build());
+        return new ConsumerGroupAdmin(scope)
+                .seek(seek(group, topic).setEarliest(false).build());
     }
 
     /** As {@link #seekToBeginning}, at the first message that was stored at or after the time. */
     public Sought seekToTime(String group, String topic, Instant time) {
         long millis = time.isBefore(Instant.EPOCH) ? 0 : time.toEpochMilli();
-        return new AdminGroups(scope)
+        return new ConsumerGroupAdmin(scope)
                 .seek(seek(group, topic).setTimeMillis(millis).build());
     }
 
     /** As {@link #seekToBeginning}, at an offset of one queue. */
     public Sought seek(String group, QueueRef queue, long offset) {
-        return new AdminGroups(inBrokerGroups(queue.group()).scope)
+        return new ConsumerGroupAdmin(inBrokerGroups(queue.group()).scope)
                 .seek(seek(group, queue.topic())
                         .setQueueId(queue.queueId())
-                        .setOffset(Checks.within(offset, 0, Long.MAX_VALUE, "offset"))
+                        .setOffset(ArgumentChecks.within(offset, 0, Long.MAX_VALUE, "offset"))
                         .build());
     }
 
@@ -197,7 +199,7 @@ public final class ArgosyAdmin {
      * @throws ArgosyException.Refused with code 40403 if the consumer group does not exist
      */
     public List<ReceivedMessage> deadLetters(String group, Filter filter, int max) {
-        return new AdminLetters(scope, group, filter).oldest(Checks.within(max, 1, 10_000, "max"));
+        return new DeadLetterAdmin(scope, group, filter).oldest(ArgumentChecks.within(max, 1, 10_000, "max"));
     }
 
     /** As {@link #redrive(String, Filter)}, without a filter. */
@@ -214,7 +216,7 @@ public final class ArgosyAdmin {
      * @throws ArgosyException.Refused with code 40403 if the consumer group does not exist
      */
     public long redrive(String group, Filter filter) {
-        return new AdminLetters(scope, group, filter).redrive(false);
+        return new DeadLetterAdmin(scope, group, filter).redrive(false);
     }
 
     /** As {@link #redriveToGroup(String, Filter)}, for all dead-letter messages of the group. */
@@ -231,6 +233,6 @@ public final class ArgosyAdmin {
      *     feature level 12, in which case nothing is redriven there
      */
     public long redriveToGroup(String group, Filter filter) {
-        return new AdminLetters(scope, group, filter).redrive(true);
+        return new DeadLetterAdmin(scope, group, filter).redrive(true);
     }
 }

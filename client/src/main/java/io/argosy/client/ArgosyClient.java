@@ -1,16 +1,16 @@
 package io.argosy.client;
 
 import io.argosy.client.internal.AdminCalls;
-import io.argosy.client.internal.Callbacks;
+import io.argosy.client.internal.CallbackScope;
+import io.argosy.client.internal.ClientEnvironment;
 import io.argosy.client.internal.ClientIdentity;
 import io.argosy.client.internal.ClientSettings;
 import io.argosy.client.internal.ClientSettings.AccessKey;
 import io.argosy.client.internal.ClusterLink;
 import io.argosy.client.internal.HostName;
 import io.argosy.client.internal.HostPort;
-import io.argosy.client.internal.Route;
-import io.argosy.client.internal.Surroundings;
-import io.argosy.client.internal.send.Partition;
+import io.argosy.client.internal.TopicRoute;
+import io.argosy.client.internal.send.Partitioner;
 import io.argosy.wire.access.UserSecretFile;
 import io.argosy.wire.tls.PemFiles;
 import java.io.IOException;
@@ -43,9 +43,9 @@ public final class ArgosyClient implements AutoCloseable {
     private final int firstQueue;
     private final RandomGenerator random;
     private final Set<AutoCloseable> open = ConcurrentHashMap.newKeySet();
-    private final Observers observers = new Observers();
+    private final MetricsObservers observers = new MetricsObservers();
 
-    private ArgosyClient(ClientSettings settings, Surroundings surroundings) {
+    private ArgosyClient(ClientSettings settings, ClientEnvironment surroundings) {
         this.settings = settings;
         this.random = surroundings.random();
         this.firstQueue = random.nextInt(1 << 16);
@@ -109,7 +109,7 @@ public final class ArgosyClient implements AutoCloseable {
      */
     public List<QueueRef> queues(String topic) {
         return route(topic, settings.requestTimeout()).queues().stream()
-                .map(Partition::ref)
+                .map(Partitioner::ref)
                 .toList();
     }
 
@@ -145,7 +145,7 @@ public final class ArgosyClient implements AutoCloseable {
         return link;
     }
 
-    Observers observers() {
+    MetricsObservers observers() {
         return observers;
     }
 
@@ -187,8 +187,8 @@ public final class ArgosyClient implements AutoCloseable {
     }
 
     /** Like {@link #newIdentity}, for a consumer that processes all messages of a response concurrently. */
-    ClientIdentity newIdentitySideBySide() {
-        return ClientIdentity.sideBySide(idPrefix + idSequence.incrementAndGet(), settings);
+    ClientIdentity newConcurrentIdentity() {
+        return ClientIdentity.concurrent(idPrefix + idSequence.incrementAndGet(), settings);
     }
 
     void opened(AutoCloseable user) {
@@ -199,13 +199,13 @@ public final class ArgosyClient implements AutoCloseable {
         open.remove(user);
     }
 
-    Route route(String topic, Duration timeout) {
+    TopicRoute route(String topic, Duration timeout) {
         return await(link.route(topic, timeout));
     }
 
     /** Blocks until the future completes. Must not be called on a network thread, which has to deliver the response. */
     static <T> T await(CompletableFuture<T> future) {
-        Callbacks.refuseToBlock();
+        CallbackScope.checkMayBlock();
         try {
             return future.get();
         } catch (ExecutionException e) {
@@ -227,7 +227,7 @@ public final class ArgosyClient implements AutoCloseable {
         private Optional<PemFiles> certificate = Optional.empty();
         private Duration requestTimeout = Duration.ofSeconds(3);
         private InstantSource clock = InstantSource.system();
-        private Optional<Surroundings> surroundings = Optional.empty();
+        private Optional<ClientEnvironment> surroundings = Optional.empty();
 
         private Builder() {}
 
@@ -294,7 +294,7 @@ public final class ArgosyClient implements AutoCloseable {
          * during a leader election, so a timeout below that makes attempts fail during elections.
          */
         public Builder requestTimeout(Duration timeout) {
-            requestTimeout = Checks.positive(timeout, "requestTimeout");
+            requestTimeout = ArgumentChecks.positive(timeout, "requestTimeout");
             return this;
         }
 
@@ -307,7 +307,7 @@ public final class ArgosyClient implements AutoCloseable {
             return this;
         }
 
-        Builder surroundings(Surroundings others) {
+        Builder surroundings(ClientEnvironment others) {
             surroundings = Optional.of(others);
             return this;
         }
@@ -332,7 +332,7 @@ public final class ArgosyClient implements AutoCloseable {
                     certificate,
                     requestTimeout,
                     clock);
-            return new ArgosyClient(settings, surroundings.orElseGet(() -> Surroundings.real(settings)));
+            return new ArgosyClient(settings, surroundings.orElseGet(() -> ClientEnvironment.real(settings)));
         }
     }
 }

@@ -60,7 +60,7 @@ public class ArgosyException extends RuntimeException {
         }
 
         @Override
-        ArgosyException again() {
+        ArgosyException copy() {
             return new NotReachable(getMessage());
         }
     }
@@ -77,7 +77,7 @@ public class ArgosyException extends RuntimeException {
         }
 
         @Override
-        ArgosyException again() {
+        ArgosyException copy() {
             return new Refused(getMessage(), code());
         }
     }
@@ -91,7 +91,7 @@ public class ArgosyException extends RuntimeException {
         }
 
         @Override
-        ArgosyException again() {
+        ArgosyException copy() {
             return new Busy(getMessage(), code());
         }
     }
@@ -108,7 +108,7 @@ public class ArgosyException extends RuntimeException {
         }
 
         @Override
-        ArgosyException again() {
+        ArgosyException copy() {
             return new UnknownOutcome(getMessage(), code());
         }
     }
@@ -128,7 +128,7 @@ public class ArgosyException extends RuntimeException {
         }
 
         @Override
-        ArgosyException again() {
+        ArgosyException copy() {
             return new BufferFull(getMessage(), true);
         }
     }
@@ -142,7 +142,7 @@ public class ArgosyException extends RuntimeException {
         }
 
         @Override
-        ArgosyException again() {
+        ArgosyException copy() {
             return new Closed(getMessage());
         }
     }
@@ -168,13 +168,13 @@ public class ArgosyException extends RuntimeException {
             return of(call);
         }
         if (cause instanceof ArgosyException known) {
-            return known.again();
+            return known.copy();
         }
         return cause instanceof RuntimeException runtime ? runtime : new IllegalStateException(cause);
     }
 
     /** Returns a copy with the current caller's stack trace, because one failure can be reported to many sends. */
-    ArgosyException again() {
+    ArgosyException copy() {
         return new ArgosyException(getMessage(), code, retryable);
     }
 

@@ -100,7 +100,7 @@ public final class ArgosyMetrics implements MeterBinder, AutoCloseable {
     private record Key(String group, String topic, String outcome) {}
 
     /** The meters in one registry. */
-    private final class Binding implements Observers.Observer {
+    private final class Binding implements MetricsObservers.Observer {
         private final MeterRegistry registry;
         private final List<Meter> gauges;
         private final Map<Key, Timer> sends = new ConcurrentHashMap<>();

@@ -4,7 +4,7 @@ import com.google.protobuf.CodedInputStream;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.SystemProperties;
 import io.argosy.wire.batch.CompactBatch;
-import io.argosy.wire.batch.CompactCursor;
+import io.argosy.wire.batch.CompactBatchCursor;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -16,7 +16,7 @@ import java.util.Optional;
 /** A received message of a compact batch. It holds only positions in the memory that the whole batch shares. */
 final class CompactMessage extends ReceivedMessage {
 
-    private final Shared shared;
+    private final SharedBatchData shared;
     private final int ordinal;
     private final int bodyPosition;
     private final int bodyLength;
@@ -30,14 +30,14 @@ final class CompactMessage extends ReceivedMessage {
      *
      * @param bodies the read-only buffer that body positions refer to
      */
-    record Shared(CompactBatch batch, ByteBuffer bodies, QueueRef queue, long timestampMillis) {}
+    record SharedBatchData(CompactBatch batch, ByteBuffer bodies, QueueRef queue, long timestampMillis) {}
 
     /**
      * Copies the message's positions from the cursor.
      *
      * @param at a cursor positioned on the message
      */
-    CompactMessage(Shared shared, long queueOffset, CompactCursor at) {
+    CompactMessage(SharedBatchData shared, long queueOffset, CompactBatchCursor at) {
         super(shared.queue, queueOffset);
         this.shared = shared;
         this.ordinal = at.ordinal();

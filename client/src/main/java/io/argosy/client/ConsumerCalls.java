@@ -3,11 +3,11 @@ package io.argosy.client;
 import io.argosy.client.internal.CallFailure;
 import io.argosy.client.internal.ClientIdentity;
 import io.argosy.client.internal.ClusterLink;
-import io.argosy.client.internal.Queue;
-import io.argosy.client.internal.Reply;
-import io.argosy.client.internal.ServerStream;
+import io.argosy.client.internal.RequestTarget;
+import io.argosy.client.internal.ResponseCallback;
+import io.argosy.client.internal.RouteQueue;
+import io.argosy.client.internal.ServerStreamingCall;
 import io.argosy.client.internal.StatusCodes;
-import io.argosy.client.internal.Target;
 import io.argosy.proto.v1.CallsGrpc;
 import io.argosy.proto.v1.RenewLeasesRequest;
 import io.argosy.proto.v1.RenewLeasesResponse;
@@ -22,8 +22,8 @@ import io.argosy.proto.v2.MessagingServiceGrpc;
 import io.argosy.proto.v2.ReceiveMessageRequest;
 import io.argosy.proto.v2.ReceiveMessageResponse;
 import io.argosy.proto.v2.Status;
-import io.argosy.wire.grpc.Rebinding;
-import io.argosy.wire.protocol.FailureText;
+import io.argosy.wire.grpc.MarshallerOverrides;
+import io.argosy.wire.protocol.ConsumerFailureText;
 import io.argosy.wire.protocol.LeaseRenewal;
 import io.argosy.wire.protocol.ProtoTimes;
 import io.grpc.MethodDescriptor;
@@ -40,7 +40,7 @@ final class ConsumerCalls {
     private static final int ANY_QUEUE = -1;
 
     private static final MethodDescriptor<ReceiveMessageRequest, ReceiveMessageResponse> RECEIVE =
-            Rebinding.aliasing(MessagingServiceGrpc.getReceiveMessageMethod());
+            MarshallerOverrides.aliasing(MessagingServiceGrpc.getReceiveMessageMethod());
 
     private final ClusterLink link;
     private final ClientIdentity identity;
@@ -66,7 +66,7 @@ final class ConsumerCalls {
      *     its leases
      * @param attemptId an ID that is reused after a failed attempt, so that the server returns the same messages again
      */
-    record Receive(
+    record ReceiveOptions(
             String topic,
             String brokerGroup,
             Filter filter,
@@ -76,22 +76,24 @@ final class ConsumerCalls {
             String attemptId) {}
 
     /** A topic in one broker group. */
-    record Place(String topic, String brokerGroup) {}
+    record TopicLocation(String topic, String brokerGroup) {}
 
     /** The fields that identify a received message to the server, so that its body need not be kept in memory. */
-    record Handle(Place place, String messageId, String receiptHandle) {
-        static Handle of(ReceivedMessage message) {
-            return new Handle(
-                    new Place(message.topic(), message.queue().group()), message.messageId(), message.receiptHandle());
+    record MessageHandle(TopicLocation place, String messageId, String receiptHandle) {
+        static MessageHandle of(ReceivedMessage message) {
+            return new MessageHandle(
+                    new TopicLocation(message.topic(), message.queue().group()),
+                    message.messageId(),
+                    message.receiptHandle());
         }
     }
 
     /** Starts a receive request. The reply gets the messages, or an empty list if none arrived in time. */
-    Optional<ServerStream<ReceiveMessageRequest, ReceiveMessageResponse>> receive(
-            Receive receive, Reply<List<ReceivedMessage>> reply) {
-        MessageQueue queue = Queue.toProto(identity.namespace(), receive.topic, receive.brokerGroup, ANY_QUEUE);
+    Optional<ServerStreamingCall<ReceiveMessageRequest, ReceiveMessageResponse>> receive(
+            ReceiveOptions receive, ResponseCallback<List<ReceivedMessage>> reply) {
+        MessageQueue queue = RouteQueue.toProto(identity.namespace(), receive.topic, receive.brokerGroup, ANY_QUEUE);
         ReceiveMessageRequest.Builder request = ReceiveMessageRequest.newBuilder()
-                .setGroup(Queue.resource(identity.namespace(), group))
+                .setGroup(RouteQueue.resource(identity.namespace(), group))
                 .setMessageQueue(queue)
                 .setFilterExpression(receive.filter.toProto())
                 .setBatchSize(receive.messagesMax)
@@ -101,7 +103,7 @@ final class ConsumerCalls {
         receive.invisible.ifPresentOrElse(
                 time -> request.setInvisibleDuration(ProtoTimes.toProto(time)), () -> LeaseRenewal.announce(request));
         String what = "receiving from topic " + receive.topic + " for group " + group;
-        return ServerStream.start(
+        return ServerStreamingCall.start(
                 link,
                 receive.brokerGroup,
                 RECEIVE,
@@ -109,11 +111,14 @@ final class ConsumerCalls {
                 identity,
                 what,
                 receive.longPolling.plus(link.settings().requestTimeout()),
-                Reply.of(parts -> unpack(receive, what, parts, reply), reply::failed));
+                ResponseCallback.of(parts -> unpack(receive, what, parts, reply), reply::failed));
     }
 
     private static void unpack(
-            Receive receive, String what, List<ReceiveMessageResponse> parts, Reply<List<ReceivedMessage>> reply) {
+            ReceiveOptions receive,
+            String what,
+            List<ReceiveMessageResponse> parts,
+            ResponseCallback<List<ReceivedMessage>> reply) {
         Status status = Status.newBuilder()
                 .setCode(Code.INTERNAL_SERVER_ERROR)
                 .setMessage("the response had no status")
@@ -133,33 +138,33 @@ final class ConsumerCalls {
             reply.failed(new CallFailure(
                     CallFailure.Kind.UNKNOWN_OUTCOME, 0, what + " ended in the middle of the response"));
         } else if (status.getCode() == Code.OK) {
-            reply.answered(messages);
+            reply.onResponse(messages);
         } else if (status.getCode() == Code.MESSAGE_NOT_FOUND) {
-            reply.answered(List.of());
+            reply.onResponse(List.of());
         } else {
             reply.failed(StatusCodes.failure(status, what));
         }
     }
 
     /** Acknowledges one or more messages of one topic in one broker group. Each response entry has its own status. */
-    CompletableFuture<AckMessageResponse> ack(List<Handle> messages) {
+    CompletableFuture<AckMessageResponse> ack(List<MessageHandle> messages) {
         CompletableFuture<AckMessageResponse> result = new CompletableFuture<>();
         link.call(
-                new Target.Group(messages.get(0).place.brokerGroup),
+                new RequestTarget.Group(messages.get(0).place.brokerGroup),
                 MessagingServiceGrpc.getAckMessageMethod(),
                 ackRequest(messages),
                 identity,
                 acknowledging(messages),
                 link.nanoTime() + timeout.toNanos(),
                 AckMessageResponse::getStatus,
-                Reply.of(result::complete, result::completeExceptionally));
+                ResponseCallback.of(result::complete, result::completeExceptionally));
         return result;
     }
 
     /** As {@link #ack}, but fails if the broker rejects the request as a whole. */
-    CompletableFuture<AckMessageResponse> ackOrFail(List<Handle> messages) {
-        return link.ask(
-                new Target.Group(messages.get(0).place.brokerGroup),
+    CompletableFuture<AckMessageResponse> ackOrFail(List<MessageHandle> messages) {
+        return link.request(
+                new RequestTarget.Group(messages.get(0).place.brokerGroup),
                 MessagingServiceGrpc.getAckMessageMethod(),
                 ackRequest(messages),
                 identity,
@@ -168,11 +173,11 @@ final class ConsumerCalls {
                 AckMessageResponse::getStatus);
     }
 
-    private AckMessageRequest ackRequest(List<Handle> messages) {
+    private AckMessageRequest ackRequest(List<MessageHandle> messages) {
         AckMessageRequest.Builder request = AckMessageRequest.newBuilder()
-                .setGroup(Queue.resource(identity.namespace(), group))
-                .setTopic(Queue.resource(identity.namespace(), messages.get(0).place.topic));
-        for (Handle message : messages) {
+                .setGroup(RouteQueue.resource(identity.namespace(), group))
+                .setTopic(RouteQueue.resource(identity.namespace(), messages.get(0).place.topic));
+        for (MessageHandle message : messages) {
             request.addEntries(AckMessageEntry.newBuilder()
                     .setMessageId(message.messageId())
                     .setReceiptHandle(message.receiptHandle()));
@@ -180,19 +185,19 @@ final class ConsumerCalls {
         return request.build();
     }
 
-    private static String acknowledging(List<Handle> messages) {
+    private static String acknowledging(List<MessageHandle> messages) {
         return "acknowledging " + messages.size() + " messages of topic " + messages.get(0).place.topic;
     }
 
     /** Renews 1 to {@link LeaseRenewal#HANDLES_MAX} leases of one topic in one broker group. */
-    CompletableFuture<RenewLeasesResponse> renew(List<Handle> messages, Duration requestTimeout) {
-        Place place = messages.get(0).place;
+    CompletableFuture<RenewLeasesResponse> renew(List<MessageHandle> messages, Duration requestTimeout) {
+        TopicLocation place = messages.get(0).place;
         RenewLeasesRequest.Builder request = RenewLeasesRequest.newBuilder()
-                .setGroup(Queue.resource(identity.namespace(), group))
-                .setTopic(Queue.resource(identity.namespace(), place.topic));
+                .setGroup(RouteQueue.resource(identity.namespace(), group))
+                .setTopic(RouteQueue.resource(identity.namespace(), place.topic));
         messages.forEach(message -> request.addReceiptHandles(message.receiptHandle));
-        return link.ask(
-                new Target.Group(place.brokerGroup),
+        return link.request(
+                new RequestTarget.Group(place.brokerGroup),
                 CallsGrpc.getRenewLeasesMethod(),
                 request.build(),
                 identity,
@@ -203,7 +208,7 @@ final class ConsumerCalls {
 
     /** Makes the message visible to its consumer group after the duration, and updates its receipt handle. */
     CompletableFuture<ChangeInvisibleDurationResponse> changeInvisible(ReceivedMessage message, Duration invisible) {
-        return changeInvisible(Handle.of(message), invisible, "").thenApply(answer -> {
+        return changeInvisible(MessageHandle.of(message), invisible, "").thenApply(answer -> {
             if (!answer.getReceiptHandle().isEmpty()) {
                 message.receiptHandle(answer.getReceiptHandle());
             }
@@ -214,19 +219,19 @@ final class ConsumerCalls {
     /**
      * Changes the invisible duration of the message with the given handle.
      *
-     * @param failure the reason for a push consumer's nack, formatted by {@link FailureText}; may be empty
+     * @param failure the reason for a push consumer's nack, formatted by {@link ConsumerFailureText}; may be empty
      */
     CompletableFuture<ChangeInvisibleDurationResponse> changeInvisible(
-            Handle message, Duration invisible, String failure) {
+            MessageHandle message, Duration invisible, String failure) {
         ChangeInvisibleDurationRequest.Builder request = ChangeInvisibleDurationRequest.newBuilder()
-                .setGroup(Queue.resource(identity.namespace(), group))
-                .setTopic(Queue.resource(identity.namespace(), message.place.topic))
+                .setGroup(RouteQueue.resource(identity.namespace(), group))
+                .setTopic(RouteQueue.resource(identity.namespace(), message.place.topic))
                 .setReceiptHandle(message.receiptHandle())
                 .setMessageId(message.messageId())
                 .setInvisibleDuration(ProtoTimes.toProto(invisible));
-        FailureText.into(request, failure);
-        return link.ask(
-                new Target.Group(message.place.brokerGroup),
+        ConsumerFailureText.into(request, failure);
+        return link.request(
+                new RequestTarget.Group(message.place.brokerGroup),
                 MessagingServiceGrpc.getChangeInvisibleDurationMethod(),
                 request.build(),
                 identity,

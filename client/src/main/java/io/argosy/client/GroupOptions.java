@@ -22,15 +22,15 @@ public final class GroupOptions {
         GO_ON
     }
 
-    private final ConfigureGroupRequest named;
+    private final ConfigureGroupRequest request;
 
     /** Creates options in which nothing is set. */
     public GroupOptions() {
         this(ConfigureGroupRequest.newBuilder());
     }
 
-    private GroupOptions(ConfigureGroupRequest.Builder named) {
-        this.named = named.build();
+    private GroupOptions(ConfigureGroupRequest.Builder request) {
+        this.request = request.build();
     }
 
     /**
@@ -39,7 +39,8 @@ public final class GroupOptions {
      * @param count at most 1000; 0 restores the default of 17
      */
     public GroupOptions attempts(int count) {
-        return new GroupOptions(named.toBuilder().setAttempts(Checks.within(count, 0, Integer.MAX_VALUE, "attempts")));
+        return new GroupOptions(
+                request.toBuilder().setAttempts(ArgumentChecks.within(count, 0, Integer.MAX_VALUE, "attempts")));
     }
 
     /**
@@ -49,9 +50,9 @@ public final class GroupOptions {
     public GroupOptions delays(Duration... delays) {
         ConfigureGroupRequest.Delays.Builder all = ConfigureGroupRequest.Delays.newBuilder();
         for (Duration delay : delays) {
-            all.addMillis(Checks.notNegative(delay, "a delay").toMillis());
+            all.addMillis(ArgumentChecks.notNegative(delay, "a delay").toMillis());
         }
-        return new GroupOptions(named.toBuilder().setDelays(all));
+        return new GroupOptions(request.toBuilder().setDelays(all));
     }
 
     /**
@@ -59,7 +60,7 @@ public final class GroupOptions {
      * oldest message.
      */
     public GroupOptions startsAtEnd(boolean atEnd) {
-        return new GroupOptions(named.toBuilder().setStartsAtEnd(atEnd));
+        return new GroupOptions(request.toBuilder().setStartsAtEnd(atEnd));
     }
 
     /**
@@ -67,15 +68,16 @@ public final class GroupOptions {
      * filters. Zero restores the default of one day.
      */
     public GroupOptions keepFilters(Duration time) {
-        return new GroupOptions(named.toBuilder()
-                .setKeepFiltersMillis(Checks.notNegative(time, "keepFilters").toMillis()));
+        return new GroupOptions(request.toBuilder()
+                .setKeepFiltersMillis(
+                        ArgumentChecks.notNegative(time, "keepFilters").toMillis()));
     }
 
     /** Sets whether the consumer group backs off while all messages fail, for example because its database is down. */
     public GroupOptions ifAllFail(IfAllFail what) {
         String name = what == IfAllFail.DEFAULT ? "UNSPECIFIED" : what.name();
         return new GroupOptions(
-                named.toBuilder().setIfAllFail(io.argosy.proto.v1.IfAllFail.valueOf("IF_ALL_FAIL_" + name)));
+                request.toBuilder().setIfAllFail(io.argosy.proto.v1.IfAllFail.valueOf("IF_ALL_FAIL_" + name)));
     }
 
     /**
@@ -85,23 +87,24 @@ public final class GroupOptions {
      * @param timeout 30 seconds to 3 hours; zero restores the default of 15 minutes, or 3 hours for FIFO topics
      */
     public GroupOptions ackTimeout(Duration timeout) {
-        return new GroupOptions(named.toBuilder()
-                .setAckTimeoutMillis(Checks.notNegative(timeout, "ackTimeout").toMillis()));
+        return new GroupOptions(request.toBuilder()
+                .setAckTimeoutMillis(
+                        ArgumentChecks.notNegative(timeout, "ackTimeout").toMillis()));
     }
 
     /** Pauses delivery to the consumer group for the given time. Its consumers stay connected. */
     public GroupOptions pause(Duration time, String reason) {
-        return new GroupOptions(named.toBuilder()
-                .setPauseMillis(Checks.positive(time, "a pause").toMillis())
+        return new GroupOptions(request.toBuilder()
+                .setPauseMillis(ArgumentChecks.positive(time, "a pause").toMillis())
                 .setPauseReason(reason));
     }
 
     /** Resumes delivery to a paused consumer group. */
     public GroupOptions resume() {
-        return new GroupOptions(named.toBuilder().setPauseMillis(0).clearPauseReason());
+        return new GroupOptions(request.toBuilder().setPauseMillis(0).clearPauseReason());
     }
 
     ConfigureGroupRequest toConfigure(String group) {
-        return named.toBuilder().setName(group).build();
+        return request.toBuilder().setName(group).build();
     }
 }

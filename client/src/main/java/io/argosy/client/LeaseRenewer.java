@@ -1,7 +1,7 @@
 package io.argosy.client;
 
-import io.argosy.client.ConsumerCalls.Handle;
-import io.argosy.client.ConsumerCalls.Place;
+import io.argosy.client.ConsumerCalls.MessageHandle;
+import io.argosy.client.ConsumerCalls.TopicLocation;
 import io.argosy.client.internal.CallFailure;
 import io.argosy.client.internal.ClusterLink;
 import io.argosy.wire.protocol.LeaseRenewal;
@@ -32,10 +32,10 @@ final class LeaseRenewer implements AutoCloseable {
 
     /** The lease of one delivery. Compared by identity, since a message can be delivered twice. */
     static final class Lease {
-        final Handle handle;
+        final MessageHandle handle;
         private final long receivedNanos;
 
-        private Lease(Handle handle, long receivedNanos) {
+        private Lease(MessageHandle handle, long receivedNanos) {
             this.handle = handle;
             this.receivedNanos = receivedNanos;
         }
@@ -54,7 +54,7 @@ final class LeaseRenewer implements AutoCloseable {
 
     /** Starts renewing the lease of a message. */
     Lease hold(ReceivedMessage message, long receivedNanos) {
-        Lease lease = new Lease(Handle.of(message), receivedNanos);
+        Lease lease = new Lease(MessageHandle.of(message), receivedNanos);
         held.add(lease);
         return lease;
     }
@@ -71,7 +71,7 @@ final class LeaseRenewer implements AutoCloseable {
 
     private void renewAll() {
         long nowNanos = link.nanoTime();
-        Map<Place, List<Lease>> byPlace = new LinkedHashMap<>();
+        Map<TopicLocation, List<Lease>> byPlace = new LinkedHashMap<>();
         int overdue = 0;
         for (Lease lease : held) {
             if (nowNanos - lease.receivedNanos >= LeaseRenewal.TOTAL_MAX.toNanos()) {
@@ -102,7 +102,7 @@ final class LeaseRenewer implements AutoCloseable {
         if (leases.isEmpty() || link.nanoTime() - nextRoundNanos >= 0) {
             return;
         }
-        List<Handle> handles = leases.stream().map(lease -> lease.handle).toList();
+        List<MessageHandle> handles = leases.stream().map(lease -> lease.handle).toList();
         calls.renew(handles, REQUEST_TIMEOUT).whenComplete((response, failure) -> {
             if (failure == null) {
                 response.getEndedList().forEach(position -> release(leases.get(position)));

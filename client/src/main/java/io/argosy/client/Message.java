@@ -1,8 +1,8 @@
 package io.argosy.client;
 
 import com.google.protobuf.CodedOutputStream;
-import io.argosy.client.internal.Traces;
-import io.argosy.wire.name.AttributeRules;
+import io.argosy.client.internal.TracePropagator;
+import io.argosy.wire.name.MessageAttributeRules;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
@@ -91,8 +91,8 @@ public final class Message {
      * Returns this message with the current trace context added to its properties, unless there is no active trace, the
      * application set {@code traceparent} itself, or the property limits would be exceeded.
      */
-    Message inTrace() {
-        Map<String, String> trace = Traces.OF_PROGRAM.now();
+    Message withTraceContext() {
+        Map<String, String> trace = TracePropagator.INSTANCE.current();
         if (trace.isEmpty() || properties.containsKey("traceparent")) {
             return this;
         }
@@ -103,7 +103,7 @@ public final class Message {
         // Sorting puts traceparent, the essential field, before tracestate.
         for (Map.Entry<String, String> field : new TreeMap<>(trace).entrySet()) {
             bytes += bytesOf(field);
-            if (AttributeRules.sizes(all.size() + 1, bytes).isPresent()) {
+            if (MessageAttributeRules.sizes(all.size() + 1, bytes).isPresent()) {
                 break;
             }
             all.put(field.getKey(), field.getValue());
@@ -248,7 +248,7 @@ public final class Message {
             if (time.compareTo(DELAY_MAX) > 0) {
                 throw new IllegalArgumentException("deliverAfter must be at most 366 days, not " + time);
             }
-            deliverAfter = Checks.notNegative(time, "deliverAfter");
+            deliverAfter = ArgumentChecks.notNegative(time, "deliverAfter");
             deliverAt = null;
             return this;
         }

@@ -1,32 +1,32 @@
 package io.argosy.client;
 
 import com.google.protobuf.CodedOutputStream;
+import io.argosy.client.internal.BrokerSessions;
 import io.argosy.client.internal.CallFailure;
-import io.argosy.client.internal.Callbacks;
+import io.argosy.client.internal.CallbackScope;
 import io.argosy.client.internal.ClientIdentity;
 import io.argosy.client.internal.ClusterLink;
-import io.argosy.client.internal.Queue;
-import io.argosy.client.internal.Route;
-import io.argosy.client.internal.Sessions;
+import io.argosy.client.internal.RouteQueue;
+import io.argosy.client.internal.TopicRoute;
 import io.argosy.client.internal.batch.BatchSender;
-import io.argosy.client.internal.batch.TopicQueues;
-import io.argosy.client.internal.batch.WaitingBatches;
+import io.argosy.client.internal.batch.DeferredBatchSender;
+import io.argosy.client.internal.batch.TopicBacklogs;
 import io.argosy.client.internal.ordered.OrderedSender;
-import io.argosy.client.internal.send.Departures;
+import io.argosy.client.internal.send.InFlightLimiter;
 import io.argosy.client.internal.send.MessageId;
-import io.argosy.client.internal.send.MessageIdSource;
+import io.argosy.client.internal.send.MessageIdGenerator;
+import io.argosy.client.internal.send.PendingMessageTicket;
+import io.argosy.client.internal.send.ProducerCallbacks;
 import io.argosy.client.internal.send.SendOptions;
-import io.argosy.client.internal.send.SendOrigin;
-import io.argosy.client.internal.send.SendOwner;
-import io.argosy.client.internal.send.Ticket;
+import io.argosy.client.internal.send.SenderContext;
 import io.argosy.proto.v2.ClientType;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.Publishing;
 import io.argosy.proto.v2.RecoverOrphanedTransactionCommand;
 import io.argosy.proto.v2.Settings;
 import io.argosy.wire.batch.CompactBatch;
-import io.argosy.wire.name.AttributeRules;
-import io.argosy.wire.name.AttributeRules.Broken;
+import io.argosy.wire.name.MessageAttributeRules;
+import io.argosy.wire.name.MessageAttributeRules.Violation;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -57,7 +57,7 @@ public final class Producer implements AutoCloseable {
 
     private static final int BODY_BYTES_MAX = 4 << 20;
 
-    private static final long AGAIN_MILLIS = 1_000;
+    private static final long RETRY_MILLIS = 1_000;
 
     /** The maximum encoding overhead of one field, in addition to its text. */
     private static final int FIELD_BYTES = 6;
@@ -67,17 +67,17 @@ public final class Producer implements AutoCloseable {
     private final ClientIdentity identity;
     private final SendBuffer buffer;
     private final BatchSender batches;
-    private final WaitingBatches waiting;
+    private final DeferredBatchSender waiting;
     private final OrderedSender ordered;
     private final ProducerCalls calls;
-    private final Together.Origin together;
-    private final Optional<TransactionChecks> checks;
-    private final Sessions sessions;
-    private final Map<String, TopicQueues> topics = new ConcurrentHashMap<>();
+    private final Together.ProducerContext together;
+    private final Optional<TransactionCheckRunner> checks;
+    private final BrokerSessions sessions;
+    private final Map<String, TopicBacklogs> topics = new ConcurrentHashMap<>();
     /** The topics for which this producer answers transaction status checks. */
     private final Set<String> checkedTopics = ConcurrentHashMap.newKeySet();
 
-    private final Consumer<Route> routeListener = this::learned;
+    private final Consumer<TopicRoute> routeListener = this::onRoute;
     private volatile int bodyBytesMax = BODY_BYTES_MAX;
     private volatile boolean closed;
 
@@ -88,22 +88,22 @@ public final class Producer implements AutoCloseable {
         this.identity = client.newIdentity();
         this.buffer = new SendBuffer(options.bufferBytes());
         ClusterLink link = client.link();
-        MessageIdSource ids = new MessageIdSource(client.newProducerId(), client.newMessageId());
-        SendOrigin origin = new SendOrigin(
+        MessageIdGenerator ids = new MessageIdGenerator(client.newProducerId(), client.newMessageId());
+        SenderContext origin = new SenderContext(
                 link,
                 identity,
                 new BufferOwner(),
                 options,
-                new Departures(options.requestsInFlightMax(), options.bytesInFlightMax()),
+                new InFlightLimiter(options.requestsInFlightMax(), options.bytesInFlightMax()),
                 client.firstQueue());
         this.batches = new BatchSender(origin, client.newProducerId(), client.newMessageId());
         this.ordered = new OrderedSender(origin, ids, client::newProducerId);
-        this.waiting = new WaitingBatches(origin, client::newProducerId, client::newMessageId);
+        this.waiting = new DeferredBatchSender(origin, client::newProducerId, client::newMessageId);
         this.calls = new ProducerCalls(link, identity, options.deliveryTimeout());
-        this.together = new Together.Origin(link, identity, ids, options.deliveryTimeout());
-        this.checks = checker.map(each -> new TransactionChecks(each, calls));
+        this.together = new Together.ProducerContext(link, identity, ids, options.deliveryTimeout());
+        this.checks = checker.map(each -> new TransactionCheckRunner(each, calls));
         this.checkedTopics.addAll(checked);
-        this.sessions = new Sessions(link, identity, new SessionOwner());
+        this.sessions = new BrokerSessions(link, identity, new SessionOwner());
         link.onRoute(routeListener);
         client.opened(this);
         checked.forEach(this::openSessions);
@@ -159,11 +159,11 @@ public final class Producer implements AutoCloseable {
      */
     public void sendOneWay(Message message) {
         // Without a listener, no receipt is allocated.
-        Observers observers = client.observers();
+        MetricsObservers observers = client.observers();
         SendListener told = observers.isEmpty() ? null : observers.sending(message, new SendFuture());
         try {
             if (!accept(message, told, false)) {
-                throw buffer.full().again();
+                throw buffer.full().copy();
             }
         } catch (ArgosyException e) {
             if (told != null) {
@@ -248,14 +248,14 @@ public final class Producer implements AutoCloseable {
             return;
         }
         closed = true;
-        if (!Callbacks.inside() && !Callbacks.awaitEnd(flushAll(), options.deliveryTimeout())) {
+        if (!CallbackScope.inside() && !CallbackScope.awaitEnd(flushAll(), options.deliveryTimeout())) {
             log.warn("producer closed with {} bytes not sent or not acknowledged", buffer.usedBytes());
         }
         buffer.close();
         batches.close();
         waiting.close();
         ordered.close();
-        checks.ifPresent(TransactionChecks::close);
+        checks.ifPresent(TransactionCheckRunner::close);
         client.link().removeRouteListener(routeListener);
         sessions.close();
         client.closed(this);
@@ -266,18 +266,18 @@ public final class Producer implements AutoCloseable {
      * exception would cost more than a send.
      */
     private boolean accept(Message given, @Nullable SendListener listener, boolean half) {
-        Message message = given.inTrace();
+        Message message = given.withTraceContext();
         if (closed) {
             throw new ArgosyException.Closed("the producer is closed");
         }
         int bodyBytes = message.body().remaining();
         checkBody(bodyBytes);
         int messageBytes = bodyBytes + attributeBytes(message);
-        TopicQueues topic = topic(message.topic());
+        TopicBacklogs topic = topic(message.topic());
         boolean single = half || OrderedSender.isFor(message);
         int heldBytes = messageBytes + (single ? OrderedSender.OVERHEAD_BYTES : BatchSender.OVERHEAD_BYTES);
         // A callback that waited for buffer space would block the thread that frees it.
-        if (options.maxBlock().isZero() || Callbacks.inside()) {
+        if (options.maxBlock().isZero() || CallbackScope.inside()) {
             if (!buffer.tryAcquire(heldBytes)) {
                 return false;
             }
@@ -290,7 +290,7 @@ public final class Producer implements AutoCloseable {
             }
             if (single) {
                 // The route is cached by now, so this does not block.
-                Route route =
+                TopicRoute route =
                         client.link().route(message.topic(), options.maxBlock()).join();
                 ordered.add(route, message, half, listener, heldBytes);
             } else {
@@ -314,21 +314,22 @@ public final class Producer implements AutoCloseable {
             return 0;
         }
         long texts = 0;
-        Optional<Broken> broken = Optional.empty();
+        Optional<Violation> broken = Optional.empty();
         if (message.tag().isPresent()) {
-            broken = AttributeRules.tag(message.tag().get());
+            broken = MessageAttributeRules.tag(message.tag().get());
             texts += utf8Bytes(message.tag().get());
         }
         for (String key : message.keys()) {
-            broken = broken.or(() -> AttributeRules.key(key));
+            broken = broken.or(() -> MessageAttributeRules.key(key));
             texts += utf8Bytes(key);
         }
         for (Map.Entry<String, String> property : message.properties().entrySet()) {
-            broken = broken.or(() -> AttributeRules.property(property.getKey(), property.getValue()));
+            broken = broken.or(() -> MessageAttributeRules.property(property.getKey(), property.getValue()));
             texts += utf8Bytes(property.getKey()) + utf8Bytes(property.getValue());
         }
         long bytes = texts;
-        broken = broken.or(() -> AttributeRules.sizes(message.properties().size(), bytes));
+        broken =
+                broken.or(() -> MessageAttributeRules.sizes(message.properties().size(), bytes));
         broken.ifPresent(rule -> {
             throw new ArgosyException.Refused(
                     "the message was rejected: " + rule.code().name() + " (" + rule.reason() + ")",
@@ -355,19 +356,19 @@ public final class Producer implements AutoCloseable {
         }
     }
 
-    private TopicQueues topic(String name) {
-        TopicQueues known = topics.get(name);
+    private TopicBacklogs topic(String name) {
+        TopicBacklogs known = topics.get(name);
         if (known != null) {
             return known;
         }
-        Route route = client.route(name, options.maxBlock());
-        TopicQueues queues = topics.computeIfAbsent(name, topic -> batches.topic(route));
+        TopicRoute route = client.route(name, options.maxBlock());
+        TopicBacklogs queues = topics.computeIfAbsent(name, topic -> batches.topic(route));
         route.groups().forEach(sessions::ensure);
         return queues;
     }
 
-    private void learned(Route route) {
-        TopicQueues known = topics.get(route.topic());
+    private void onRoute(TopicRoute route) {
+        TopicBacklogs known = topics.get(route.topic());
         if (known != null) {
             batches.learn(known, route);
             waiting.learn(route);
@@ -386,12 +387,12 @@ public final class Producer implements AutoCloseable {
                 route.groups().forEach(sessions::ensure);
             } else if (!closed) {
                 log.warn("cannot receive transaction status checks yet topic={}: {}", topic, failure.getMessage());
-                client.link().after(AGAIN_MILLIS, () -> openSessions(topic));
+                client.link().after(RETRY_MILLIS, () -> openSessions(topic));
             }
         });
     }
 
-    private final class BufferOwner implements SendOwner {
+    private final class BufferOwner implements ProducerCallbacks {
 
         @Override
         public void release(long sizeBytes) {
@@ -405,7 +406,7 @@ public final class Producer implements AutoCloseable {
         }
 
         @Override
-        public SendReceipt receipt(MessageId id, QueueRef queue, Ticket ticket) {
+        public SendReceipt receipt(MessageId id, QueueRef queue, PendingMessageTicket ticket) {
             return new SendReceipt(id, queue, ticket);
         }
 
@@ -415,7 +416,7 @@ public final class Producer implements AutoCloseable {
         }
     }
 
-    private final class SessionOwner implements Sessions.Owner {
+    private final class SessionOwner implements BrokerSessions.Owner {
 
         @Override
         public ClientType type() {
@@ -426,7 +427,7 @@ public final class Producer implements AutoCloseable {
         public Settings.Builder settings() {
             Publishing.Builder publishing = Publishing.newBuilder().setValidateMessageType(true);
             // The cluster sends a topic's transaction status checks to the producers that list the topic.
-            checkedTopics.forEach(topic -> publishing.addTopics(Queue.resource(identity.namespace(), topic)));
+            checkedTopics.forEach(topic -> publishing.addTopics(RouteQueue.resource(identity.namespace(), topic)));
             return Settings.newBuilder().setPublishing(publishing);
         }
 
@@ -440,7 +441,7 @@ public final class Producer implements AutoCloseable {
 
         @Override
         public void recover(String brokerGroup, RecoverOrphanedTransactionCommand command) {
-            checks.ifPresent(each -> each.asked(brokerGroup, command));
+            checks.ifPresent(each -> each.onCheck(brokerGroup, command));
         }
     }
 
@@ -469,7 +470,7 @@ public final class Producer implements AutoCloseable {
          * request in flight. A longer time gives larger batches and higher latency.
          */
         public Builder linger(Duration time) {
-            linger = Checks.notNegative(time, "linger");
+            linger = ArgumentChecks.notNegative(time, "linger");
             return this;
         }
 
@@ -482,8 +483,8 @@ public final class Producer implements AutoCloseable {
          * @param countMax the maximum number of messages; the default is 32,768
          */
         public Builder batch(int bytesMax, int countMax) {
-            batchBytesMax = Checks.within(bytesMax, 1, 3 << 20, "batchBytesMax");
-            batchCountMax = Checks.within(countMax, 1, CompactBatch.COUNT_MAX, "batchCountMax");
+            batchBytesMax = ArgumentChecks.within(bytesMax, 1, 3 << 20, "batchBytesMax");
+            batchCountMax = ArgumentChecks.within(countMax, 1, CompactBatch.COUNT_MAX, "batchCountMax");
             return this;
         }
 
@@ -495,8 +496,8 @@ public final class Producer implements AutoCloseable {
          *     default is 30 s, and zero fails immediately
          */
         public Builder buffer(long bytes, Duration wait) {
-            bufferBytes = Checks.within(bytes, 1, Long.MAX_VALUE, "bufferBytes");
-            maxBlock = Checks.notNegative(wait, "maxBlock");
+            bufferBytes = ArgumentChecks.within(bytes, 1, Long.MAX_VALUE, "bufferBytes");
+            maxBlock = ArgumentChecks.notNegative(wait, "maxBlock");
             return this;
         }
 
@@ -506,7 +507,7 @@ public final class Producer implements AutoCloseable {
          * seconds, a leader election can make sends fail.
          */
         public Builder deliveryTimeout(Duration timeout) {
-            deliveryTimeout = Checks.positive(timeout, "deliveryTimeout");
+            deliveryTimeout = ArgumentChecks.positive(timeout, "deliveryTimeout");
             return this;
         }
 
@@ -521,8 +522,8 @@ public final class Producer implements AutoCloseable {
          * @param bytesMax the maximum total size in bytes, which one request may exceed; the default is 4 MiB
          */
         public Builder inFlight(int requestsMax, long bytesMax) {
-            requestsInFlightMax = Checks.within(requestsMax, 1, 65_536, "requestsInFlightMax");
-            bytesInFlightMax = Checks.within(bytesMax, 1, Long.MAX_VALUE, "bytesInFlightMax");
+            requestsInFlightMax = ArgumentChecks.within(requestsMax, 1, 65_536, "requestsInFlightMax");
+            bytesInFlightMax = ArgumentChecks.within(bytesMax, 1, Long.MAX_VALUE, "bytesInFlightMax");
             return this;
         }
 
@@ -545,7 +546,7 @@ public final class Producer implements AutoCloseable {
         public Builder transactionChecker(TransactionChecker answers, String... topics) {
             checker = Optional.of(answers);
             checkedTopics = Set.of(topics);
-            checkedTopics.forEach(Checks::topic);
+            checkedTopics.forEach(ArgumentChecks::topic);
             return this;
         }
 

@@ -3,10 +3,10 @@ package io.argosy.client;
 import io.argosy.client.internal.CallFailure;
 import io.argosy.client.internal.ClientIdentity;
 import io.argosy.client.internal.ClusterLink;
-import io.argosy.client.internal.Queue;
-import io.argosy.client.internal.Target;
-import io.argosy.client.internal.send.MissingQueue;
-import io.argosy.client.internal.send.Ticket;
+import io.argosy.client.internal.RequestTarget;
+import io.argosy.client.internal.RouteQueue;
+import io.argosy.client.internal.send.MissingQueueErrors;
+import io.argosy.client.internal.send.PendingMessageTicket;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.EndTransactionRequest;
 import io.argosy.proto.v2.MessagingServiceGrpc;
@@ -25,7 +25,7 @@ final class ProducerCalls {
     private final ClusterLink link;
     private final ClientIdentity identity;
     private final Duration timeout;
-    private final TransactionEnder ends;
+    private final TransactionDecisionSender ends;
 
     /**
      * Creates the RPCs of one producer.
@@ -36,7 +36,7 @@ final class ProducerCalls {
         this.link = link;
         this.identity = identity;
         this.timeout = timeout;
-        this.ends = new TransactionEnder(link, identity, timeout);
+        this.ends = new TransactionDecisionSender(link, identity, timeout);
     }
 
     /** Recalls a delayed message. The result is false if the message was already delivered. */
@@ -47,11 +47,11 @@ final class ProducerCalls {
     private CompletableFuture<Boolean> recallByRoute(String topic, String recallHandle) {
         return link.route(topic, timeout).thenCompose(route -> {
             if (route.groups().isEmpty()) {
-                throw ArgosyException.of(MissingQueue.any(topic));
+                throw ArgosyException.of(MissingQueueErrors.any(topic));
             }
             return recall(
                     RecallMessageRequest.newBuilder()
-                            .setTopic(Queue.resource(identity.namespace(), topic))
+                            .setTopic(RouteQueue.resource(identity.namespace(), topic))
                             .setRecallHandle(recallHandle)
                             .build(),
                     route.groups());
@@ -63,8 +63,8 @@ final class ProducerCalls {
      * message responds with BAD_REQUEST.
      */
     private CompletableFuture<Boolean> recall(RecallMessageRequest request, List<String> brokerGroups) {
-        return link.ask(
-                        new Target.Group(brokerGroups.get(0)),
+        return link.request(
+                        new RequestTarget.Group(brokerGroups.get(0)),
                         MessagingServiceGrpc.getRecallMessageMethod(),
                         request,
                         identity,
@@ -85,14 +85,14 @@ final class ProducerCalls {
 
     /** Commits a transaction of this producer, or rolls it back. */
     CompletableFuture<Void> end(SendReceipt half, TransactionDecision decision) {
-        Optional<Ticket> ticket = half.ticket();
+        Optional<PendingMessageTicket> ticket = half.ticket();
         if (ticket.isPresent()) {
             return ends.end(half.queue(), ticket.get(), decision == TransactionDecision.COMMIT);
         }
         return end(
                 half.queue().group(),
                 EndTransactionRequest.newBuilder()
-                        .setTopic(Queue.resource(
+                        .setTopic(RouteQueue.resource(
                                 identity.namespace(), half.queue().topic()))
                         .setMessageId(half.messageId())
                         .setTransactionId(half.transactionId())

@@ -1,14 +1,14 @@
 package io.argosy.client;
 
+import io.argosy.client.internal.BrokerSessions;
 import io.argosy.client.internal.CallFailure;
-import io.argosy.client.internal.Callbacks;
+import io.argosy.client.internal.CallbackScope;
 import io.argosy.client.internal.ClientIdentity;
 import io.argosy.client.internal.ClusterLink;
-import io.argosy.client.internal.Sessions;
-import io.argosy.client.internal.queues.SharedClaim;
-import io.argosy.client.internal.queues.SharedOffsets;
-import io.argosy.client.internal.queues.SharedTopics;
-import io.argosy.client.internal.queues.WholeTopics;
+import io.argosy.client.internal.queues.AssignedTopics;
+import io.argosy.client.internal.queues.OffsetClient;
+import io.argosy.client.internal.queues.QueueAssignment;
+import io.argosy.client.internal.queues.TopicSubscriptions;
 import io.argosy.proto.v1.ShareStrategy;
 import io.argosy.proto.v2.ClientType;
 import io.argosy.proto.v2.QueryOffsetPolicy;
@@ -41,11 +41,11 @@ public final class PullConsumer implements AutoCloseable {
     private final ClusterLink link;
     private final String group;
     private final Filter filter;
-    private final SharedOffsets offsets;
-    private final SharedBuffer buffer;
-    private final SharedTopics shared;
-    private final WholeTopics whole;
-    private final Sessions sessions;
+    private final OffsetClient offsets;
+    private final PrefetchBuffer buffer;
+    private final TopicSubscriptions shared;
+    private final AssignedTopics whole;
+    private final BrokerSessions sessions;
     private final AtomicBoolean closed = new AtomicBoolean();
 
     private PullConsumer(Builder builder) {
@@ -54,31 +54,31 @@ public final class PullConsumer implements AutoCloseable {
         this.group = builder.group;
         this.filter = builder.filter;
         ClientIdentity identity = client.newIdentity();
-        this.offsets = new SharedOffsets(link, identity, group);
-        this.buffer = new SharedBuffer(
+        this.offsets = new OffsetClient(link, identity, group);
+        this.buffer = new PrefetchBuffer(
                 link,
                 identity,
                 group,
                 filter,
-                new SharedBuffer.Limits(builder.batchMax, builder.bufferBytesMax, builder.longPolling));
-        this.sessions = new Sessions(
+                new PrefetchBuffer.Limits(builder.batchMax, builder.bufferBytesMax, builder.longPolling));
+        this.sessions = new BrokerSessions(
                 link,
                 identity,
-                new Subscriptions(
+                new ConsumerSessionOwner(
                         ClientType.PULL_CONSUMER,
                         identity.namespace(),
                         group,
                         this::topics,
                         Optional.of(builder.longPolling)));
-        this.shared = new SharedTopics(
+        this.shared = new TopicSubscriptions(
                 link,
                 identity,
-                new SharedClaim.Member(identity.clientId(), group, builder.sharing.strategy, new AtomicLong()),
+                new QueueAssignment.Member(identity.clientId(), group, builder.sharing.strategy, new AtomicLong()),
                 offsets,
                 builder.queuesChanged,
                 buffer,
                 sessions::ensure);
-        this.whole = new WholeTopics(link, offsets::next, this::readNew, buffer::end);
+        this.whole = new AssignedTopics(link, offsets::next, this::readNew, buffer::end);
         client.opened(this);
     }
 
@@ -101,11 +101,11 @@ public final class PullConsumer implements AutoCloseable {
      * @throws IllegalStateException if queues of the topic were assigned with {@link #assign}
      */
     public void subscribe(String topic) {
-        Callbacks.refuseToBlock();
-        ArgosyClient.await(subscribing(topic));
+        CallbackScope.checkMayBlock();
+        ArgosyClient.await(subscribeAsync(topic));
     }
 
-    CompletableFuture<Void> subscribing(String topic) {
+    CompletableFuture<Void> subscribeAsync(String topic) {
         if (closed.get()) {
             throw new ArgosyException.Closed("the consumer is closed");
         }
@@ -113,7 +113,7 @@ public final class PullConsumer implements AutoCloseable {
                 && assigned().stream().anyMatch(queue -> queue.topic().equals(topic))) {
             throw new IllegalStateException("queues of topic " + topic + " are assigned: unassign them first");
         }
-        return shared.subscribe(Checks.topic(topic));
+        return shared.subscribe(ArgumentChecks.topic(topic));
     }
 
     /** Releases the topic's queues to the other consumers of the group. Commits offsets as {@link #close} does. */
@@ -136,7 +136,7 @@ public final class PullConsumer implements AutoCloseable {
 
     /** Assigns a queue to this consumer and starts reading at the given offset. */
     public void assign(QueueRef queue, long offset) {
-        shared.requireOwn(queue.topic());
+        shared.requireUnsubscribed(queue.topic());
         requireKnown(queue);
         read(queue, offset);
     }
@@ -160,7 +160,7 @@ public final class PullConsumer implements AutoCloseable {
 
     /** Stops reading an assigned queue, without committing its position. */
     public void unassign(QueueRef queue) {
-        shared.requireOwn(queue.topic());
+        shared.requireUnsubscribed(queue.topic());
         OptionalLong unused = buffer.end(queue);
     }
 
@@ -211,13 +211,13 @@ public final class PullConsumer implements AutoCloseable {
      * @throws ArgosyException if a queue cannot be read; polling again continues with the other queues
      */
     public List<ReceivedMessage> poll(Duration timeout) {
-        Callbacks.refuseToBlock();
+        CallbackScope.checkMayBlock();
         long deadlineNanos = System.nanoTime() + timeout.toNanos();
         shared.pollBegins();
         try {
             List<ReceivedMessage> messages;
             do {
-                shared.handOver();
+                shared.rebalance();
                 messages = buffer.poll(deadlineNanos, shared::hasChanged);
             } while (messages.isEmpty() && shared.hasChanged());
             shared.returned(messages);
@@ -234,7 +234,8 @@ public final class PullConsumer implements AutoCloseable {
      */
     public void commit() {
         List<CompletableFuture<UpdateOffsetResponse>> answers = new ArrayList<>();
-        buffer.positions().forEach((queue, offset) -> answers.add(offsets.commit(queue, offset, offsets.patience())));
+        buffer.positions()
+                .forEach((queue, offset) -> answers.add(offsets.commit(queue, offset, offsets.defaultTimeout())));
         answers.forEach(ArgosyClient::await);
         shared.committed();
     }
@@ -250,7 +251,7 @@ public final class PullConsumer implements AutoCloseable {
         if (shared.topics().contains(queue.topic()) && !assigned().contains(queue)) {
             throw new IllegalStateException("another consumer of the group now reads " + queue);
         }
-        ArgosyClient.await(offsets.commit(queue, offset, offsets.patience()));
+        ArgosyClient.await(offsets.commit(queue, offset, offsets.defaultTimeout()));
     }
 
     /** Returns the consumer group's committed offset, or empty if the group has never committed one for this queue. */
@@ -353,7 +354,7 @@ public final class PullConsumer implements AutoCloseable {
          * filter, a poll may return up to twice as many.
          */
         public Builder batch(int messagesMax) {
-            batchMax = Checks.within(messagesMax, 1, 1 << 16, "batch");
+            batchMax = ArgumentChecks.within(messagesMax, 1, 1 << 16, "batch");
             return this;
         }
 
@@ -362,13 +363,13 @@ public final class PullConsumer implements AutoCloseable {
          * one response.
          */
         public Builder bufferBytes(long bytesMax) {
-            bufferBytesMax = Checks.within(bytesMax, 1, Long.MAX_VALUE, "bufferBytes");
+            bufferBytesMax = ArgumentChecks.within(bytesMax, 1, Long.MAX_VALUE, "bufferBytes");
             return this;
         }
 
         /** Sets how long the server waits for new messages before it sends an empty response. The default is 20 s. */
         public Builder longPolling(Duration time) {
-            longPolling = Checks.positive(time, "longPolling");
+            longPolling = ArgumentChecks.positive(time, "longPolling");
             return this;
         }
 

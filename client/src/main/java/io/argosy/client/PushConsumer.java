@@ -1,15 +1,15 @@
 package io.argosy.client;
 
 import io.argosy.client.LeaseRenewer.Lease;
+import io.argosy.client.internal.BrokerSessions;
 import io.argosy.client.internal.CallFailure;
-import io.argosy.client.internal.Callbacks;
+import io.argosy.client.internal.CallbackScope;
 import io.argosy.client.internal.ClientIdentity;
 import io.argosy.client.internal.ClusterLink;
-import io.argosy.client.internal.Reply;
-import io.argosy.client.internal.Route;
-import io.argosy.client.internal.ServerStream;
-import io.argosy.client.internal.Sessions;
-import io.argosy.client.internal.Traces;
+import io.argosy.client.internal.ResponseCallback;
+import io.argosy.client.internal.ServerStreamingCall;
+import io.argosy.client.internal.TopicRoute;
+import io.argosy.client.internal.TracePropagator;
 import io.argosy.proto.v2.ClientType;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.ReceiveMessageRequest;
@@ -18,7 +18,7 @@ import io.argosy.proto.v2.Settings;
 import io.argosy.proto.v2.Status;
 import io.argosy.proto.v2.VerifyMessageCommand;
 import io.argosy.wire.grpc.DaemonThreads;
-import io.argosy.wire.protocol.FailureText;
+import io.argosy.wire.protocol.ConsumerFailureText;
 import io.argosy.wire.protocol.ProtoTimes;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -61,7 +61,7 @@ public final class PushConsumer implements AutoCloseable {
     private static final int BATCH_MAX = 128;
 
     /** The long-polling timeout while other receives are waiting for cache space. */
-    private static final Duration TURN = Duration.ofSeconds(1);
+    private static final Duration SHORT_POLL = Duration.ofSeconds(1);
 
     private static final long SOON_MILLIS = 20;
     private static final long LATER_MILLIS = 1_000;
@@ -76,20 +76,20 @@ public final class PushConsumer implements AutoCloseable {
     private final MessageListener listener;
     private final int cacheMessagesMax;
     private final int receivesPerGroup;
-    private final boolean tellsFailures;
+    private final boolean reportsFailures;
     private final ConsumerCalls calls;
     private final LeaseRenewer leases;
-    private final Results results;
-    private final Sessions sessions;
+    private final AckSender results;
+    private final BrokerSessions sessions;
     private final ExecutorService threads;
     private final PrefetchLimiter prefetch;
     private final AtomicLong nextTraceNanos;
 
     /** The latest route of each topic. */
-    private final Map<String, Route> routes = new ConcurrentHashMap<>();
+    private final Map<String, TopicRoute> routes = new ConcurrentHashMap<>();
 
-    private final Map<Place, Loop> loops = new ConcurrentHashMap<>();
-    private final Consumer<Route> routeListener = this::learned;
+    private final Map<ReceiveLoopKey, ReceiveLoop> loops = new ConcurrentHashMap<>();
+    private final Consumer<TopicRoute> routeListener = this::onRoute;
     private volatile RetryDelays retryDelays = RetryDelays.DEFAULT;
     private volatile Duration longPolling = Duration.ofSeconds(20);
     private volatile int batchUsual = 32;
@@ -106,15 +106,15 @@ public final class PushConsumer implements AutoCloseable {
                         builder.cacheMessagesMax, builder.cacheBytesMax, builder.concurrency, builder.receivesPerGroup),
                 link::nanoTime);
         this.receivesPerGroup = builder.receivesPerGroup;
-        this.tellsFailures = builder.tellsFailures;
+        this.reportsFailures = builder.tellsFailures;
         this.nextTraceNanos = new AtomicLong(link.nanoTime());
-        ClientIdentity identity = client.newIdentitySideBySide();
+        ClientIdentity identity = client.newConcurrentIdentity();
         this.calls = new ConsumerCalls(link, identity, builder.group, CLOSE_TIMEOUT);
         this.leases = new LeaseRenewer(link, calls);
-        this.results = new Results(link, calls, leases, () -> closed);
+        this.results = new AckSender(link, calls, leases, () -> closed);
         this.threads = builder.threads.orElseGet(() -> DaemonThreads.pool(
                 "argosy-listener-" + builder.group, builder.concurrency, 30, new LinkedBlockingQueue<>()));
-        this.sessions = new Sessions(link, identity, new SessionOwner(identity.namespace(), builder.group));
+        this.sessions = new BrokerSessions(link, identity, new SessionOwner(identity.namespace(), builder.group));
         client.opened(this);
         link.onRoute(routeListener);
         topics.keySet().forEach(this::start);
@@ -128,7 +128,7 @@ public final class PushConsumer implements AutoCloseable {
     private void start(String topic) {
         link.route(topic, link.settings().requestTimeout()).whenComplete((route, failure) -> {
             if (failure == null) {
-                learned(route);
+                onRoute(route);
             } else if (!closed) {
                 log.warn("cannot consume topic={} yet: {}", topic, failure.getMessage());
                 link.after(LATER_MILLIS, () -> start(topic));
@@ -136,7 +136,7 @@ public final class PushConsumer implements AutoCloseable {
         });
     }
 
-    private void learned(Route route) {
+    private void onRoute(TopicRoute route) {
         if (!topics.containsKey(route.topic()) || closed) {
             return;
         }
@@ -144,19 +144,19 @@ public final class PushConsumer implements AutoCloseable {
         for (String brokerGroup : route.groups()) {
             sessions.ensure(brokerGroup);
             for (int i = 0; i < receivesPerGroup; i++) {
-                Loop loop = new Loop(route.topic(), brokerGroup, i);
-                if (loops.putIfAbsent(new Place(route.topic(), brokerGroup, i), loop) == null) {
-                    loop.ask();
+                ReceiveLoop loop = new ReceiveLoop(route.topic(), brokerGroup, i);
+                if (loops.putIfAbsent(new ReceiveLoopKey(route.topic(), brokerGroup, i), loop) == null) {
+                    loop.requestNext();
                 }
             }
         }
     }
 
     /** Identifies a receive loop. The number distinguishes the parallel loops of one topic and broker group. */
-    private record Place(String topic, String brokerGroup, int number) {}
+    private record ReceiveLoopKey(String topic, String brokerGroup, int number) {}
 
     /** Sends receive requests for one topic to one broker group, one at a time. */
-    private final class Loop implements Reply<List<ReceivedMessage>> {
+    private final class ReceiveLoop implements ResponseCallback<List<ReceivedMessage>> {
         private final String topic;
         private final String brokerGroup;
         private final int number;
@@ -165,20 +165,20 @@ public final class PushConsumer implements AutoCloseable {
         private String attemptId = UUID.randomUUID().toString();
 
         private int reserved;
-        private long askedNanos;
+        private long requestedNanos;
 
         /** Whether the last receive failed because this broker group does not have the topic. */
         private boolean missing;
 
-        private volatile @Nullable ServerStream<ReceiveMessageRequest, ReceiveMessageResponse> stream;
+        private volatile @Nullable ServerStreamingCall<ReceiveMessageRequest, ReceiveMessageResponse> stream;
 
-        Loop(String topic, String brokerGroup, int number) {
+        ReceiveLoop(String topic, String brokerGroup, int number) {
             this.topic = topic;
             this.brokerGroup = brokerGroup;
             this.number = number;
         }
 
-        void ask() {
+        void requestNext() {
             if (!closed) {
                 prefetch.reserve(batch(), this::receive);
             }
@@ -189,29 +189,29 @@ public final class PushConsumer implements AutoCloseable {
                 return;
             }
             reserved = messagesMax;
-            askedNanos = link.nanoTime();
+            requestedNanos = link.nanoTime();
             stream = calls.receive(
-                            new ConsumerCalls.Receive(
+                            new ConsumerCalls.ReceiveOptions(
                                     topic,
                                     brokerGroup,
                                     topics.getOrDefault(topic, Filter.ALL),
                                     reserved,
                                     Optional.empty(),
-                                    prefetch.hasWaiters() ? TURN : longPolling,
+                                    prefetch.hasWaiters() ? SHORT_POLL : longPolling,
                                     attemptId),
                             this)
                     .orElse(null);
         }
 
         void cancel() {
-            ServerStream<ReceiveMessageRequest, ReceiveMessageResponse> open = stream;
+            ServerStreamingCall<ReceiveMessageRequest, ReceiveMessageResponse> open = stream;
             if (open != null) {
                 open.cancel();
             }
         }
 
         @Override
-        public void answered(List<ReceivedMessage> messages) {
+        public void onResponse(List<ReceivedMessage> messages) {
             missing = false;
             if (!messages.isEmpty()) {
                 attemptId = UUID.randomUUID().toString();
@@ -223,11 +223,12 @@ public final class PushConsumer implements AutoCloseable {
                     messages.stream().mapToLong(ReceivedMessage::bodySizeBytes).sum());
             messages.forEach(message -> submit(message, leases.hold(message, nowNanos)));
             // An immediate empty response must not turn this into a busy loop.
-            boolean early = messages.isEmpty() && nowNanos - askedNanos < TimeUnit.MILLISECONDS.toNanos(SOON_MILLIS);
+            boolean early =
+                    messages.isEmpty() && nowNanos - requestedNanos < TimeUnit.MILLISECONDS.toNanos(SOON_MILLIS);
             if (early) {
-                link.after(SOON_MILLIS, this::ask);
+                link.after(SOON_MILLIS, this::requestNext);
             } else {
-                ask();
+                requestNext();
             }
         }
 
@@ -239,9 +240,9 @@ public final class PushConsumer implements AutoCloseable {
             }
             // Check the route only after a failure: a name server that has just started may omit a healthy broker
             // group.
-            Route route = routes.get(topic);
+            TopicRoute route = routes.get(topic);
             if (route != null && !route.groups().contains(brokerGroup)) {
-                loops.remove(new Place(topic, brokerGroup, number));
+                loops.remove(new ReceiveLoopKey(topic, brokerGroup, number));
                 return;
             }
             log.debug("receive failed topic={} reason={}", topic, failure.getMessage());
@@ -254,7 +255,7 @@ public final class PushConsumer implements AutoCloseable {
             } else if (!soon) {
                 log.warn("cannot receive topic={}: {}", topic, failure.getMessage());
             }
-            link.after(soon ? SOON_MILLIS : LATER_MILLIS, this::ask);
+            link.after(soon ? SOON_MILLIS : LATER_MILLIS, this::requestNext);
         }
     }
 
@@ -292,7 +293,7 @@ public final class PushConsumer implements AutoCloseable {
             if (refusal.isEmpty()) {
                 results.ack(lease);
             } else {
-                results.refuse(lease, retryDelays.after(message.deliveryAttempt()), refusal.get());
+                results.nack(lease, retryDelays.after(message.deliveryAttempt()), refusal.get());
             }
         } catch (RuntimeException | Error e) {
             // No result will be sent, so only the expiry of the lease can bring the message back.
@@ -306,14 +307,14 @@ public final class PushConsumer implements AutoCloseable {
     /** Calls the listener. Returns empty on success, or otherwise the failure text for the broker, which may be "". */
     private Optional<String> call(ReceivedMessage message) {
         try {
-            ConsumeResult result = Traces.OF_PROGRAM.in(message::trace, () -> listener.consume(message));
+            ConsumeResult result = TracePropagator.INSTANCE.runIn(message::trace, () -> listener.consume(message));
             return result == ConsumeResult.SUCCESS ? Optional.empty() : Optional.of("");
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            return Optional.of(told(e));
+            return Optional.of(failureText(e));
         } catch (Exception | Error e) {
             logFailure(message, e);
-            return Optional.of(told(e));
+            return Optional.of(failureText(e));
         }
     }
 
@@ -328,12 +329,12 @@ public final class PushConsumer implements AutoCloseable {
                     "listener failed message={} attempt={}: {}",
                     message,
                     message.deliveryAttempt(),
-                    FailureText.of(thrown));
+                    ConsumerFailureText.of(thrown));
         }
     }
 
-    private String told(Throwable thrown) {
-        return tellsFailures ? FailureText.of(thrown) : "";
+    private String failureText(Throwable thrown) {
+        return reportsFailures ? ConsumerFailureText.of(thrown) : "";
     }
 
     /** Discards a message that the listener has not seen. The broker redelivers it. */
@@ -353,7 +354,7 @@ public final class PushConsumer implements AutoCloseable {
         }
         closed = true;
         link.removeRouteListener(routeListener);
-        loops.values().forEach(Loop::cancel);
+        loops.values().forEach(ReceiveLoop::cancel);
         threads.shutdown();
         try {
             if (!threads.awaitTermination(CLOSE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
@@ -364,15 +365,15 @@ public final class PushConsumer implements AutoCloseable {
             threads.shutdownNow();
             Thread.currentThread().interrupt();
         }
-        if (!Callbacks.inside()) {
-            Callbacks.awaitEnd(results.idle(), CLOSE_TIMEOUT);
+        if (!CallbackScope.inside()) {
+            CallbackScope.awaitEnd(results.idle(), CLOSE_TIMEOUT);
         }
         leases.close();
         sessions.close();
         client.closed(this);
     }
 
-    private final class SessionOwner extends Subscriptions {
+    private final class SessionOwner extends ConsumerSessionOwner {
 
         SessionOwner(String namespace, String group) {
             super(ClientType.PUSH_CONSUMER, namespace, group, () -> topics, Optional.empty());
@@ -424,7 +425,7 @@ public final class PushConsumer implements AutoCloseable {
 
         Builder(ArgosyClient client, String group) {
             this.client = client;
-            this.group = Checks.group(group);
+            this.group = ArgumentChecks.group(group);
         }
 
         /** Subscribes to all messages of a topic. Call this method once per topic. */
@@ -438,7 +439,7 @@ public final class PushConsumer implements AutoCloseable {
          * @throws ArgosyException.Refused if the topic name is invalid
          */
         public Builder subscribe(String topic, Filter filter) {
-            topics.put(Checks.topic(topic), filter);
+            topics.put(ArgumentChecks.topic(topic), filter);
             return this;
         }
 
@@ -450,7 +451,7 @@ public final class PushConsumer implements AutoCloseable {
 
         /** Sets the number of threads that call the listener, from 1 to 4096. The default is 16. */
         public Builder concurrency(int threads) {
-            concurrency = Checks.within(threads, 1, 4096, "concurrency");
+            concurrency = ArgumentChecks.within(threads, 1, 4096, "concurrency");
             return this;
         }
 
@@ -462,8 +463,8 @@ public final class PushConsumer implements AutoCloseable {
          * than its {@link #concurrency} plus the number of messages that the listener finished in the last second.
          */
         public Builder cache(int messagesMax, long bytesMax) {
-            cacheMessagesMax = Checks.within(messagesMax, 1, 1 << 20, "cacheMessagesMax");
-            cacheBytesMax = Checks.within(bytesMax, 1, Long.MAX_VALUE, "cacheBytesMax");
+            cacheMessagesMax = ArgumentChecks.within(messagesMax, 1, 1 << 20, "cacheMessagesMax");
+            cacheBytesMax = ArgumentChecks.within(bytesMax, 1, Long.MAX_VALUE, "cacheBytesMax");
             return this;
         }
 
@@ -471,7 +472,7 @@ public final class PushConsumer implements AutoCloseable {
          * Sets the number of concurrent receive requests per topic and broker group, from 1 to 64. The default is 2.
          */
         public Builder receivesPerGroup(int count) {
-            receivesPerGroup = Checks.within(count, 1, 64, "receivesPerGroup");
+            receivesPerGroup = ArgumentChecks.within(count, 1, 64, "receivesPerGroup");
             return this;
         }
 

@@ -15,7 +15,7 @@ final class SendBuffer {
     private final long bytesMax;
     private final AtomicLong usedBytes = new AtomicLong();
     private final ReentrantLock lock = new ReentrantLock(true);
-    private final Condition room = lock.newCondition();
+    private final Condition spaceAvailable = lock.newCondition();
     /**
      * The number of waiting senders, changed under the lock. It is incremented before a waiter's last check for space,
      * and read after space is released, so no wake-up is lost.
@@ -85,13 +85,13 @@ final class SendBuffer {
                     throw new ArgosyException.BufferFull(
                             text("was full for " + TimeUnit.NANOSECONDS.toMillis(maxBlock.toNanos()) + " ms"), true);
                 }
-                leftNanos = room.awaitNanos(leftNanos);
+                leftNanos = spaceAvailable.awaitNanos(leftNanos);
             }
             requireOpen();
         } finally {
             waiters--;
             // Waiters wake each other, one at a time, so that a release does not wake all of them at once.
-            room.signal();
+            spaceAvailable.signal();
             lock.unlock();
         }
     }
@@ -107,7 +107,7 @@ final class SendBuffer {
         if (waiters > 0) {
             lock.lock();
             try {
-                room.signal();
+                spaceAvailable.signal();
             } finally {
                 lock.unlock();
             }
@@ -118,7 +118,7 @@ final class SendBuffer {
         closed = true;
         lock.lock();
         try {
-            room.signalAll();
+            spaceAvailable.signalAll();
         } finally {
             lock.unlock();
         }

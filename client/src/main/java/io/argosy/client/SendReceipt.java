@@ -1,7 +1,7 @@
 package io.argosy.client;
 
 import io.argosy.client.internal.send.MessageId;
-import io.argosy.client.internal.send.Ticket;
+import io.argosy.client.internal.send.PendingMessageTicket;
 import io.argosy.wire.batch.CompactBatch;
 import io.argosy.wire.batch.RecallHandles;
 import java.util.Objects;
@@ -23,13 +23,13 @@ public final class SendReceipt {
     private final String transactionId;
 
     /** Replaces the recall handle and the transaction ID if the message was sent in a compact batch. */
-    private final @Nullable Ticket ticket;
+    private final @Nullable PendingMessageTicket ticket;
 
     SendReceipt(MessageId id, QueueRef queue, long queueOffset, String recallHandle, String transactionId) {
         this(id, queue, queueOffset, recallHandle, transactionId, null);
     }
 
-    SendReceipt(MessageId id, QueueRef queue, Ticket ticket) {
+    SendReceipt(MessageId id, QueueRef queue, PendingMessageTicket ticket) {
         this(id, queue, -1, "", "", ticket);
     }
 
@@ -39,7 +39,7 @@ public final class SendReceipt {
             long queueOffset,
             String recallHandle,
             String transactionId,
-            @Nullable Ticket ticket) {
+            @Nullable PendingMessageTicket ticket) {
         this.ticket = ticket;
         this.id = id;
         this.queue = queue;
@@ -78,7 +78,7 @@ public final class SendReceipt {
         return recallHandle.isEmpty() ? Optional.empty() : Optional.of(recallHandle);
     }
 
-    Optional<Ticket> ticket() {
+    Optional<PendingMessageTicket> ticket() {
         return Optional.ofNullable(ticket);
     }
 

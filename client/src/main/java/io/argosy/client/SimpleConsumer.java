@@ -1,17 +1,17 @@
 package io.argosy.client;
 
-import io.argosy.client.ConsumerCalls.Handle;
-import io.argosy.client.ConsumerCalls.Place;
+import io.argosy.client.ConsumerCalls.MessageHandle;
+import io.argosy.client.ConsumerCalls.TopicLocation;
+import io.argosy.client.internal.BrokerSessions;
 import io.argosy.client.internal.CallFailure;
-import io.argosy.client.internal.Callbacks;
+import io.argosy.client.internal.CallbackScope;
 import io.argosy.client.internal.ClientIdentity;
 import io.argosy.client.internal.ClusterLink;
-import io.argosy.client.internal.Reply;
-import io.argosy.client.internal.Route;
-import io.argosy.client.internal.ServerStream;
-import io.argosy.client.internal.Sessions;
-import io.argosy.client.internal.StaleRoutes;
+import io.argosy.client.internal.ResponseCallback;
+import io.argosy.client.internal.ServerStreamingCall;
+import io.argosy.client.internal.StaleRouteRefresher;
 import io.argosy.client.internal.StatusCodes;
+import io.argosy.client.internal.TopicRoute;
 import io.argosy.proto.v2.AckMessageResponse;
 import io.argosy.proto.v2.AckMessageResultEntry;
 import io.argosy.proto.v2.ClientType;
@@ -41,15 +41,15 @@ public final class SimpleConsumer implements AutoCloseable {
     private static final long PAUSE_MILLIS = 50;
 
     /** How long a receive keeps retrying after its deadline if no replica responds, since another replica may. */
-    private static final long TROUBLE_NANOS = TimeUnit.SECONDS.toNanos(5);
+    private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private final ArgosyClient client;
     private final ClusterLink link;
     private final Map<String, Filter> topics;
     private final Duration awaitDuration;
     private final ConsumerCalls calls;
-    private final Sessions sessions;
-    private final AtomicInteger rotor = new AtomicInteger();
+    private final BrokerSessions sessions;
+    private final AtomicInteger nextTarget = new AtomicInteger();
     private volatile boolean closed;
 
     private SimpleConsumer(Builder builder) {
@@ -59,10 +59,10 @@ public final class SimpleConsumer implements AutoCloseable {
         this.awaitDuration = builder.awaitDuration;
         ClientIdentity identity = client.newIdentity();
         this.calls = new ConsumerCalls(link, identity, builder.group, Duration.ofSeconds(10));
-        this.sessions = new Sessions(
+        this.sessions = new BrokerSessions(
                 link,
                 identity,
-                new Subscriptions(
+                new ConsumerSessionOwner(
                         ClientType.SIMPLE_CONSUMER,
                         identity.namespace(),
                         builder.group,
@@ -80,8 +80,8 @@ public final class SimpleConsumer implements AutoCloseable {
      * @return the messages, or an empty list if none arrived in time
      */
     public List<ReceivedMessage> receive(int messagesMax, Duration invisible) {
-        Callbacks.refuseToBlock();
-        Receiving receiving = receiving(messagesMax, invisible);
+        CallbackScope.checkMayBlock();
+        PendingReceive receiving = startReceive(messagesMax, invisible);
         try {
             return ArgosyClient.await(receiving.result);
         } finally {
@@ -90,21 +90,21 @@ public final class SimpleConsumer implements AutoCloseable {
     }
 
     /** Starts a receive without blocking, and returns the object that holds its result. */
-    Receiving receiving(int messagesMax, Duration invisible) {
-        Checks.within(messagesMax, 1, Integer.MAX_VALUE, "messagesMax");
-        Receiving receiving = new Receiving(messagesMax, invisible);
-        receiving.ask();
+    PendingReceive startReceive(int messagesMax, Duration invisible) {
+        ArgumentChecks.within(messagesMax, 1, Integer.MAX_VALUE, "messagesMax");
+        PendingReceive receiving = new PendingReceive(messagesMax, invisible);
+        receiving.sendRequest();
         return receiving;
     }
 
     /** One receive operation, which is retried after transient failures until the await duration has passed. */
-    final class Receiving implements Reply<List<ReceivedMessage>> {
+    final class PendingReceive implements ResponseCallback<List<ReceivedMessage>> {
         final CompletableFuture<List<ReceivedMessage>> result = new CompletableFuture<>();
         private final int messagesMax;
         private final Duration invisible;
         private final long deadlineNanos = link.nanoTime() + awaitDuration.toNanos();
         private final String attemptId = UUID.randomUUID().toString();
-        private volatile Optional<ServerStream<ReceiveMessageRequest, ReceiveMessageResponse>> stream =
+        private volatile Optional<ServerStreamingCall<ReceiveMessageRequest, ReceiveMessageResponse>> stream =
                 Optional.empty();
 
         /**
@@ -113,41 +113,41 @@ public final class SimpleConsumer implements AutoCloseable {
         private volatile boolean spread;
 
         /** Whether the receive is in its first pass, which tries each broker group without long polling. */
-        private volatile boolean looks;
+        private volatile boolean firstPass;
 
         private final AtomicInteger turns = new AtomicInteger();
 
         private volatile String topic = "";
         private final AtomicInteger misses = new AtomicInteger();
 
-        private Receiving(int messagesMax, Duration invisible) {
+        private PendingReceive(int messagesMax, Duration invisible) {
             this.messagesMax = messagesMax;
             this.invisible = invisible;
         }
 
-        private void ask() {
+        private void sendRequest() {
             if (closed) {
                 result.completeExceptionally(new ArgosyException.Closed("the consumer is closed"));
                 return;
             }
-            places().thenAccept(places -> ask(next(places))).whenComplete((asked, failure) -> {
+            places().thenAccept(places -> sendRequest(next(places))).whenComplete((asked, failure) -> {
                 if (failure != null) {
                     result.completeExceptionally(failure);
                 }
             });
         }
 
-        private void ask(Turn turn) {
+        private void sendRequest(ReceiveTarget turn) {
             if (result.isDone()) {
                 return;
             }
-            Place place = turn.place;
+            TopicLocation place = turn.place;
             topic = place.topic();
             spread = turn.groups > 1;
-            looks = spread && turns.getAndIncrement() < turn.groups;
-            Duration left = Duration.ofNanos(looks ? 0 : Math.max(0, deadlineNanos - link.nanoTime()));
+            firstPass = spread && turns.getAndIncrement() < turn.groups;
+            Duration left = Duration.ofNanos(firstPass ? 0 : Math.max(0, deadlineNanos - link.nanoTime()));
             stream = calls.receive(
-                    new ConsumerCalls.Receive(
+                    new ConsumerCalls.ReceiveOptions(
                             place.topic(),
                             place.brokerGroup(),
                             topics.getOrDefault(place.topic(), Filter.ALL),
@@ -159,10 +159,10 @@ public final class SimpleConsumer implements AutoCloseable {
         }
 
         @Override
-        public void answered(List<ReceivedMessage> messages) {
+        public void onResponse(List<ReceivedMessage> messages) {
             boolean hasTime = deadlineNanos - link.nanoTime() > TimeUnit.MILLISECONDS.toNanos(PAUSE_MILLIS);
-            boolean goesOn = messages.isEmpty() && spread && (looks || hasTime);
-            if (!(goesOn && link.after(looks ? 0 : PAUSE_MILLIS, this::ask))) {
+            boolean goesOn = messages.isEmpty() && spread && (firstPass || hasTime);
+            if (!(goesOn && link.after(firstPass ? 0 : PAUSE_MILLIS, this::sendRequest))) {
                 result.complete(messages);
             }
         }
@@ -170,21 +170,21 @@ public final class SimpleConsumer implements AutoCloseable {
         @Override
         public void failed(CallFailure failure) {
             ArgosyException why = ArgosyException.of(failure);
-            if (StaleRoutes.isIndicatedBy(failure)) {
+            if (StaleRouteRefresher.isIndicatedBy(failure)) {
                 link.staleRoutes().watch(topic);
                 link.staleRoutes()
-                        .refreshForRetry(topic, misses.getAndIncrement(), deadlineNanos + TROUBLE_NANOS)
+                        .refreshForRetry(topic, misses.getAndIncrement(), deadlineNanos + GRACE_NANOS)
                         .thenAccept(retry -> {
                             if (retry) {
-                                ask();
+                                sendRequest();
                             } else {
                                 result.completeExceptionally(why);
                             }
                         });
                 return;
             }
-            boolean again = why.retryable() && link.nanoTime() - deadlineNanos < TROUBLE_NANOS;
-            if (!again || !link.after(PAUSE_MILLIS, this::ask)) {
+            boolean again = why.retryable() && link.nanoTime() - deadlineNanos < GRACE_NANOS;
+            if (!again || !link.after(PAUSE_MILLIS, this::sendRequest)) {
                 result.completeExceptionally(why);
             }
         }
@@ -193,7 +193,7 @@ public final class SimpleConsumer implements AutoCloseable {
         void end() {
             if (!result.isDone()) {
                 result.cancel(false);
-                stream.ifPresent(ServerStream::cancel);
+                stream.ifPresent(ServerStreamingCall::cancel);
             }
         }
     }
@@ -220,9 +220,9 @@ public final class SimpleConsumer implements AutoCloseable {
 
     /** Sends the acknowledgements without waiting for the responses. */
     List<CompletableFuture<AckMessageResponse>> acknowledge(Collection<ReceivedMessage> messages) {
-        Map<Place, List<Handle>> byPlace = new LinkedHashMap<>();
+        Map<TopicLocation, List<MessageHandle>> byPlace = new LinkedHashMap<>();
         for (ReceivedMessage message : messages) {
-            Handle handle = Handle.of(message);
+            MessageHandle handle = MessageHandle.of(message);
             byPlace.computeIfAbsent(handle.place(), place -> new ArrayList<>()).add(handle);
         }
         return byPlace.values().stream().map(calls::ack).toList();
@@ -257,18 +257,18 @@ public final class SimpleConsumer implements AutoCloseable {
     }
 
     /** Returns every pair of subscribed topic and broker group, in a fixed order. The list is never empty. */
-    private CompletableFuture<List<Turn>> places() {
-        List<CompletableFuture<Route>> routes = topics.keySet().stream()
+    private CompletableFuture<List<ReceiveTarget>> places() {
+        List<CompletableFuture<TopicRoute>> routes = topics.keySet().stream()
                 .map(topic -> link.route(topic, link.settings().requestTimeout()))
                 .toList();
         return CompletableFuture.allOf(routes.toArray(CompletableFuture[]::new)).thenApply(known -> {
-            List<Turn> places = new ArrayList<>();
-            for (CompletableFuture<Route> each : routes) {
-                Route route = each.join();
+            List<ReceiveTarget> places = new ArrayList<>();
+            for (CompletableFuture<TopicRoute> each : routes) {
+                TopicRoute route = each.join();
                 for (String brokerGroup : route.groups()) {
                     sessions.ensure(brokerGroup);
-                    places.add(new Turn(
-                            new Place(route.topic(), brokerGroup),
+                    places.add(new ReceiveTarget(
+                            new TopicLocation(route.topic(), brokerGroup),
                             route.groups().size()));
                 }
             }
@@ -280,16 +280,16 @@ public final class SimpleConsumer implements AutoCloseable {
     }
 
     /** Picks the next target round-robin. Skips unreachable broker groups, unless all of them are unreachable. */
-    private Turn next(List<Turn> places) {
-        List<Turn> reachable = places.stream()
+    private ReceiveTarget next(List<ReceiveTarget> places) {
+        List<ReceiveTarget> reachable = places.stream()
                 .filter(turn -> !link.isDown(turn.place.brokerGroup()))
                 .toList();
-        List<Turn> choice = reachable.isEmpty() ? places : reachable;
-        return choice.get(Math.floorMod(rotor.getAndIncrement(), choice.size()));
+        List<ReceiveTarget> choice = reachable.isEmpty() ? places : reachable;
+        return choice.get(Math.floorMod(nextTarget.getAndIncrement(), choice.size()));
     }
 
     /** A topic and broker group to receive from, with the number of broker groups that the topic spans. */
-    private record Turn(Place place, int groups) {}
+    private record ReceiveTarget(TopicLocation place, int groups) {}
 
     /** Configures a {@link SimpleConsumer}. At least one topic is required. Not thread-safe. */
     public static final class Builder {
@@ -300,7 +300,7 @@ public final class SimpleConsumer implements AutoCloseable {
 
         Builder(ArgosyClient client, String group) {
             this.client = client;
-            this.group = Checks.group(group);
+            this.group = ArgumentChecks.group(group);
         }
 
         /** Subscribes to all messages of a topic. Call this method once per topic. */
@@ -314,13 +314,13 @@ public final class SimpleConsumer implements AutoCloseable {
          * @throws ArgosyException.Refused if the topic name is invalid
          */
         public Builder subscribe(String topic, Filter filter) {
-            topics.put(Checks.topic(topic), filter);
+            topics.put(ArgumentChecks.topic(topic), filter);
             return this;
         }
 
         /** Sets how long {@link SimpleConsumer#receive} waits for a message. The default is 20 s. */
         public Builder awaitDuration(Duration time) {
-            awaitDuration = Checks.positive(time, "awaitDuration");
+            awaitDuration = ArgumentChecks.positive(time, "awaitDuration");
             return this;
         }
 

@@ -3,14 +3,14 @@ package io.argosy.client;
 import io.argosy.client.internal.CallFailure;
 import io.argosy.client.internal.ClientIdentity;
 import io.argosy.client.internal.ClusterLink;
-import io.argosy.client.internal.Queue;
-import io.argosy.client.internal.Route;
-import io.argosy.client.internal.StaleRoutes;
-import io.argosy.client.internal.Target;
+import io.argosy.client.internal.RequestTarget;
+import io.argosy.client.internal.RouteQueue;
+import io.argosy.client.internal.StaleRouteRefresher;
+import io.argosy.client.internal.TopicRoute;
+import io.argosy.client.internal.send.GrpcMessageEncoder;
 import io.argosy.client.internal.send.MessageId;
-import io.argosy.client.internal.send.MessageIdSource;
-import io.argosy.client.internal.send.Partition;
-import io.argosy.client.internal.send.ProtocolMessage;
+import io.argosy.client.internal.send.MessageIdGenerator;
+import io.argosy.client.internal.send.Partitioner;
 import io.argosy.proto.v1.CallsGrpc;
 import io.argosy.proto.v1.SendTogetherRequest;
 import io.argosy.proto.v1.SendTogetherResponse;
@@ -49,23 +49,23 @@ import java.util.concurrent.CompletableFuture;
 public final class Together {
 
     /** The cluster's deduplication window. */
-    private static final Duration REPETITION_KNOWN = Duration.ofMinutes(1);
+    private static final Duration DEDUP_WINDOW = Duration.ofMinutes(1);
 
     private static final Duration TIMEOUT_MAX = Duration.ofSeconds(50);
 
     /** The state shared by all atomic sends of one producer. */
-    record Origin(ClusterLink link, ClientIdentity identity, MessageIdSource ids, Duration timeout) {
+    record ProducerContext(ClusterLink link, ClientIdentity identity, MessageIdGenerator ids, Duration timeout) {
 
-        Origin {
+        ProducerContext {
             timeout = timeout.compareTo(TIMEOUT_MAX) > 0 ? TIMEOUT_MAX : timeout;
         }
     }
 
-    private final Origin origin;
+    private final ProducerContext origin;
     private final List<Message> messages = new ArrayList<>();
-    private final List<Input> inputs = new ArrayList<>();
+    private final List<MessageToAck> inputs = new ArrayList<>();
     /** The prepared request, which every attempt reuses so that the cluster can deduplicate retries. */
-    private volatile Optional<CompletableFuture<Outputs>> outputs = Optional.empty();
+    private volatile Optional<CompletableFuture<PreparedRequest>> outputs = Optional.empty();
 
     private volatile long firstSentNanos;
     private volatile boolean maybeStored;
@@ -73,12 +73,12 @@ public final class Together {
     /** Whether {@link #outputs} came from a stale route and were never stored, so that they can be rebuilt. */
     private volatile boolean misrouted;
 
-    private record Input(String group, ReceivedMessage message) {}
+    private record MessageToAck(String group, ReceivedMessage message) {}
 
     /** The prepared request, with its target broker group and message IDs. */
-    private record Outputs(String brokerGroup, List<MessageId> ids, SendTogetherRequest request) {}
+    private record PreparedRequest(String brokerGroup, List<MessageId> ids, SendTogetherRequest request) {}
 
-    Together(Origin origin) {
+    Together(ProducerContext origin) {
         this.origin = origin;
     }
 
@@ -93,7 +93,7 @@ public final class Together {
         if (message.deliverAt().isPresent() || message.deliverAfter().isPresent()) {
             throw new IllegalArgumentException("a delayed message cannot be part of an atomic send");
         }
-        messages.add(message.inTrace());
+        messages.add(message.withTraceContext());
         return this;
     }
 
@@ -105,7 +105,7 @@ public final class Together {
      */
     public Together acknowledge(String group, ReceivedMessage message) {
         requireUnsent();
-        inputs.add(new Input(group, message));
+        inputs.add(new MessageToAck(group, message));
         return this;
     }
 
@@ -141,11 +141,13 @@ public final class Together {
         return origin.link
                 .staleRoutes()
                 .retrying(topics, origin.timeout, this::attempt)
-                .exceptionallyCompose(failure -> CompletableFuture.failedFuture(told(ArgosyException.of(failure))));
+                .exceptionallyCompose(
+                        failure -> CompletableFuture.failedFuture(reportedFailure(ArgosyException.of(failure))));
     }
 
     private CompletableFuture<List<SendReceipt>> attempt() {
-        CompletableFuture<Outputs> prepared = outputs.filter(known -> !known.isCompletedExceptionally() && !misrouted)
+        CompletableFuture<PreparedRequest> prepared = outputs.filter(
+                        known -> !known.isCompletedExceptionally() && !misrouted)
                 .orElseGet(this::prepare);
         outputs = Optional.of(prepared);
         misrouted = false;
@@ -156,8 +158,8 @@ public final class Together {
      * Reports an unknown outcome if an earlier attempt may have stored the messages. An invalid receipt handle within
      * the deduplication window is definite, because a stored attempt would have been recognized as a duplicate.
      */
-    private RuntimeException told(RuntimeException failure) {
-        boolean known = origin.link.nanoTime() - firstSentNanos < REPETITION_KNOWN.toNanos();
+    private RuntimeException reportedFailure(RuntimeException failure) {
+        boolean known = origin.link.nanoTime() - firstSentNanos < DEDUP_WINDOW.toNanos();
         return maybeStored
                         && failure instanceof ArgosyException last
                         && !(known && last.code() == Code.INVALID_RECEIPT_HANDLE_VALUE)
@@ -167,51 +169,51 @@ public final class Together {
                 : failure;
     }
 
-    private CompletableFuture<Outputs> prepare() {
-        Map<String, CompletableFuture<Route>> routes = new HashMap<>();
+    private CompletableFuture<PreparedRequest> prepare() {
+        Map<String, CompletableFuture<TopicRoute>> routes = new HashMap<>();
         for (Message message : messages) {
             routes.computeIfAbsent(message.topic(), topic -> origin.link.route(topic, origin.timeout));
         }
         return CompletableFuture.allOf(routes.values().toArray(CompletableFuture[]::new))
                 .thenApply(known -> {
-                    Map<String, Route> found = new HashMap<>();
+                    Map<String, TopicRoute> found = new HashMap<>();
                     routes.forEach((topic, route) -> found.put(topic, route.join()));
                     return prepare(found);
                 });
     }
 
-    private Outputs prepare(Map<String, Route> routes) {
+    private PreparedRequest prepare(Map<String, TopicRoute> routes) {
         String brokerGroup = brokerGroup(routes);
         Instant now = origin.link.settings().clock().instant();
         List<MessageId> ids = new ArrayList<>();
         SendTogetherRequest.Builder request = SendTogetherRequest.newBuilder();
         for (Message message : messages) {
             MessageId id = origin.ids.next(now);
-            QueueRef anywhere = new QueueRef(message.topic(), brokerGroup, ProtocolMessage.CHOSEN_THERE);
+            QueueRef anywhere = new QueueRef(message.topic(), brokerGroup, GrpcMessageEncoder.BROKER_CHOOSES);
             ids.add(id);
-            request.addMessages(ProtocolMessage.of(message, id, anywhere, false, origin.identity.namespace(), now))
+            request.addMessages(GrpcMessageEncoder.of(message, id, anywhere, false, origin.identity.namespace(), now))
                     .addQueueIds(queueId(
                             message,
                             brokerGroup,
                             Optional.ofNullable(routes.get(message.topic())).orElseThrow()));
         }
-        return new Outputs(brokerGroup, ids, request.build());
+        return new PreparedRequest(brokerGroup, ids, request.build());
     }
 
-    private CompletableFuture<List<SendReceipt>> send(Outputs made) {
+    private CompletableFuture<List<SendReceipt>> send(PreparedRequest made) {
         if (!maybeStored) {
             firstSentNanos = origin.link.nanoTime();
         }
         SendTogetherRequest.Builder request = made.request.toBuilder();
-        for (Input input : inputs) {
+        for (MessageToAck input : inputs) {
             request.addSettled(SettledMessage.newBuilder()
                     .setGroup(input.group)
                     .setTopic(input.message.topic())
                     .setReceiptHandle(input.message.receiptHandle()));
         }
         return origin.link
-                .ask(
-                        new Target.Group(made.brokerGroup),
+                .request(
+                        new RequestTarget.Group(made.brokerGroup),
                         CallsGrpc.getSendTogetherMethod(),
                         request.build(),
                         origin.identity,
@@ -222,18 +224,20 @@ public final class Together {
                     if (failure == null || (failure instanceof CallFailure call && call.mayHaveTakenEffect())) {
                         maybeStored = true;
                     }
-                    misrouted = !maybeStored && failure instanceof CallFailure call && StaleRoutes.isIndicatedBy(call);
+                    misrouted = !maybeStored
+                            && failure instanceof CallFailure call
+                            && StaleRouteRefresher.isIndicatedBy(call);
                 })
                 .thenApply(answer -> receipts(answer.getPlacesList(), made.ids, made.brokerGroup));
     }
 
     /** Chooses a broker group that hosts all topics, preferring one that is reachable and writable. */
-    private String brokerGroup(Map<String, Route> routes) {
+    private String brokerGroup(Map<String, TopicRoute> routes) {
         Set<String> ofInputs = new LinkedHashSet<>();
         inputs.forEach(input -> ofInputs.add(input.message.queue().group()));
         Set<String> common = new LinkedHashSet<>(ofInputs);
         boolean first = common.isEmpty();
-        for (Route route : routes.values()) {
+        for (TopicRoute route : routes.values()) {
             if (first) {
                 common.addAll(route.groups());
                 first = false;
@@ -249,27 +253,27 @@ public final class Together {
         return Collections.min(
                 common,
                 Comparator.comparing(origin.link::isDown)
-                        .thenComparing(group -> !routes.values().stream().allMatch(route -> takes(route, group))));
+                        .thenComparing(group -> !routes.values().stream().allMatch(route -> isWritable(route, group))));
     }
 
-    private static boolean takes(Route route, String brokerGroup) {
+    private static boolean isWritable(TopicRoute route, String brokerGroup) {
         return route.queues().stream()
                 .anyMatch(queue -> queue.writable() && queue.group().equals(brokerGroup));
     }
 
-    private static int queueId(Message message, String brokerGroup, Route route) {
+    private static int queueId(Message message, String brokerGroup, TopicRoute route) {
         // Include read-only queues: a draining broker group still accepts messages derived from its own messages.
-        List<Queue> queues = route.queues().stream()
+        List<RouteQueue> queues = route.queues().stream()
                 .filter(queue -> queue.group().equals(brokerGroup))
                 .toList();
-        OptionalInt wanted = Partition.of(message, queues.size());
+        OptionalInt wanted = Partitioner.of(message, queues.size());
         if (wanted.isPresent() && wanted.getAsInt() >= queues.size()) {
             throw new ArgosyException.Refused(
                     "topic " + message.topic() + " has no queue " + wanted.getAsInt() + " in broker group "
                             + brokerGroup,
                     Code.BAD_REQUEST_VALUE);
         }
-        return wanted.isPresent() ? queues.get(wanted.getAsInt()).queueId() : ProtocolMessage.CHOSEN_THERE;
+        return wanted.isPresent() ? queues.get(wanted.getAsInt()).queueId() : GrpcMessageEncoder.BROKER_CHOOSES;
     }
 
     private List<SendReceipt> receipts(List<StoredPlace> places, List<MessageId> ids, String brokerGroup) {

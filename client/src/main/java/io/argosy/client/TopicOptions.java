@@ -37,20 +37,20 @@ public final class TopicOptions {
         REFUSE
     }
 
-    private final AlterTopicRequest named;
+    private final AlterTopicRequest request;
 
     /** Creates options in which nothing is set. */
     public TopicOptions() {
         this(AlterTopicRequest.newBuilder());
     }
 
-    private TopicOptions(AlterTopicRequest.Builder named) {
-        this.named = named.build();
+    private TopicOptions(AlterTopicRequest.Builder request) {
+        this.request = request.build();
     }
 
     /** Sets the total number of queues over all broker groups. The number can never be reduced. */
     public TopicOptions queues(int count) {
-        return new TopicOptions(named.toBuilder().setQueueCount(Checks.within(count, 1, 1 << 20, "queues")));
+        return new TopicOptions(request.toBuilder().setQueueCount(ArgumentChecks.within(count, 1, 1 << 20, "queues")));
     }
 
     /**
@@ -59,42 +59,42 @@ public final class TopicOptions {
      */
     public TopicOptions retention(Duration time) {
         // The cluster treats 0 as "not set".
-        long millis = Math.max(1, Checks.positive(time, "retention").toMillis());
-        return new TopicOptions(named.toBuilder().setRetentionMillis(millis));
+        long millis = Math.max(1, ArgumentChecks.positive(time, "retention").toMillis());
+        return new TopicOptions(request.toBuilder().setRetentionMillis(millis));
     }
 
     /** Sets the kind of messages that the topic accepts. */
     public TopicOptions type(Type type) {
-        return new TopicOptions(named.toBuilder().setType(TopicType.valueOf("TOPIC_TYPE_" + type.name())));
+        return new TopicOptions(request.toBuilder().setType(TopicType.valueOf("TOPIC_TYPE_" + type.name())));
     }
 
     /** Sets the permission of an existing topic. A new topic is always readable and writable. */
     public TopicOptions permission(Permission permission) {
         return new TopicOptions(
-                named.toBuilder().setPermission(TopicPermission.valueOf("TOPIC_PERMISSION_" + permission.name())));
+                request.toBuilder().setPermission(TopicPermission.valueOf("TOPIC_PERMISSION_" + permission.name())));
     }
 
     /** Sets the behavior when the log is full and the topic has unconsumed messages. */
     public TopicOptions whenFull(WhenFull what) {
         return new TopicOptions(
-                named.toBuilder().setWhenFull(io.argosy.proto.v1.WhenFull.valueOf("WHEN_FULL_" + what.name())));
+                request.toBuilder().setWhenFull(io.argosy.proto.v1.WhenFull.valueOf("WHEN_FULL_" + what.name())));
     }
 
     AlterTopicRequest toAlter(String topic) {
-        return named.toBuilder().setName(topic).build();
+        return request.toBuilder().setName(topic).build();
     }
 
     CreateTopicRequest toCreate(String topic) {
-        if (named.getPermission() != TopicPermission.TOPIC_PERMISSION_UNSPECIFIED) {
+        if (request.getPermission() != TopicPermission.TOPIC_PERMISSION_UNSPECIFIED) {
             throw new IllegalArgumentException(
                     "a new topic is always readable and writable; use alterTopic to change that");
         }
         return CreateTopicRequest.newBuilder()
                 .setName(topic)
-                .setQueueCount(named.getQueueCount())
-                .setRetentionMillis(named.getRetentionMillis())
-                .setType(named.getType())
-                .setWhenFull(named.getWhenFull())
+                .setQueueCount(request.getQueueCount())
+                .setRetentionMillis(request.getRetentionMillis())
+                .setType(request.getType())
+                .setWhenFull(request.getWhenFull())
                 .build();
     }
 }

@@ -11,7 +11,7 @@ import io.argosy.proto.v2.CustomizedBackoff;
 import io.argosy.proto.v2.ReceiveMessageRequest;
 import io.argosy.proto.v2.RetryPolicy;
 import io.argosy.proto.v2.Settings;
-import io.argosy.wire.protocol.FailureText;
+import io.argosy.wire.protocol.ConsumerFailureText;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
@@ -213,7 +213,7 @@ final class ConsumersTest {
                 .allSatisfy(change ->
                         assertThat(change.getInvisibleDuration().getSeconds()).isIn(1L, 7L));
         assertThat(cluster.changes)
-                .extracting(FailureText::in)
+                .extracting(ConsumerFailureText::in)
                 .containsExactlyInAnyOrder("java.lang.IllegalStateException: cannot do this one", "");
         assertThat(cluster.receives)
                 .allSatisfy(receive -> assertThat(receive.getAutoRenew()).isTrue());
@@ -234,7 +234,7 @@ final class ConsumersTest {
         }
 
         assertThat(cluster.changes)
-                .extracting(FailureText::in)
+                .extracting(ConsumerFailureText::in)
                 .containsOnly("java.lang.AssertionError: not as expected");
     }
 
@@ -289,7 +289,7 @@ final class ConsumersTest {
             await().until(() -> !cluster.changes.isEmpty());
         }
 
-        assertThat(cluster.changes).extracting(FailureText::in).containsOnly("");
+        assertThat(cluster.changes).extracting(ConsumerFailureText::in).containsOnly("");
     }
 
     @Test

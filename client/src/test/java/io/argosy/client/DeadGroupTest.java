@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import io.argosy.client.internal.Surroundings;
-import io.argosy.client.internal.queues.WholeTopics;
+import io.argosy.client.internal.ClientEnvironment;
+import io.argosy.client.internal.queues.AssignedTopics;
 import io.argosy.client.sim.SimulatedCluster;
 import io.argosy.client.sim.SimulatedGroup;
 import io.argosy.client.sim.SimulatedHost;
@@ -24,7 +24,7 @@ import io.argosy.proto.v2.MessagingServiceGrpc;
 import io.argosy.proto.v2.ReceiveMessageResponse;
 import io.argosy.proto.v2.Status;
 import io.argosy.wire.batch.CompactBatch;
-import io.argosy.wire.bulk.BulkMethods;
+import io.argosy.wire.bulk.BulkRpcDescriptors;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -72,7 +72,7 @@ final class DeadGroupTest {
         cluster.topic("t", 4);
         client = ArgosyClient.builder()
                 .endpoints("g1-1;g2-1")
-                .surroundings(new Surroundings(time, network, new Random(2)))
+                .surroundings(new ClientEnvironment(time, network, new Random(2)))
                 .build();
         time.await(client.link().route("t", Duration.ofSeconds(5)));
         producer = client.producer().buffer(1 << 20, Duration.ZERO).build();
@@ -102,12 +102,12 @@ final class DeadGroupTest {
         send();
         List<String> seenByFirst = new ArrayList<>();
         dying().serve(
-                        BulkMethods.PRODUCE_SERVER,
+                        BulkRpcDescriptors.PRODUCE_SERVER,
                         answers -> request -> request.batches().forEach(place -> {
                             var checked =
                                     CompactBatch.check(ByteBuffer.wrap(request.bytes(), place.at(), place.sizeBytes())
                                             .slice());
-                            seenByFirst.add(((CompactBatch.Checked.Sound) checked)
+                            seenByFirst.add(((CompactBatch.CheckResult.Valid) checked)
                                     .batch()
                                     .messageId(0));
                         }));
@@ -280,7 +280,7 @@ final class DeadGroupTest {
         time.await(producer.sendAsync(plain(0).queueIndex(4).build()));
         SimpleConsumer consumer = client.simpleConsumer("c").subscribe("t").build();
 
-        assertThat(time.await(consumer.receiving(1, Duration.ofSeconds(10)).result))
+        assertThat(time.await(consumer.startReceive(1, Duration.ofSeconds(10)).result))
                 .hasSize(1);
     }
 
@@ -322,7 +322,7 @@ final class DeadGroupTest {
         SimpleConsumer consumer = client.simpleConsumer("c").subscribe("t").build();
         cluster.remove(first);
 
-        assertThat(time.await(consumer.receiving(1, Duration.ofSeconds(10)).result))
+        assertThat(time.await(consumer.startReceive(1, Duration.ofSeconds(10)).result))
                 .hasSize(1);
     }
 
@@ -385,7 +385,7 @@ final class DeadGroupTest {
     @ValueSource(booleans = {true, false})
     void queuesOfAWholeTopicGoOnAtTheirPositionsIfTheSameGroupReturns(boolean same) {
         Map<QueueRef, Long> begun = new HashMap<>();
-        WholeTopics whole = new WholeTopics(
+        AssignedTopics whole = new AssignedTopics(
                 client.link(), queue -> CompletableFuture.completedFuture(0L), begun::put, queue -> OptionalLong.of(7));
         time.pass(Duration.ofSeconds(6));
         whole.add("t", List.of(new QueueRef("t", "g1", 0)));

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.argosy.client.internal.Surroundings;
+import io.argosy.client.internal.ClientEnvironment;
 import io.argosy.client.sim.SimulatedCluster;
 import io.argosy.client.sim.SimulatedGroup;
 import io.argosy.client.sim.SimulatedHost;
@@ -82,7 +82,7 @@ final class DeliveryTimeoutTest {
         cluster.topic("t", 1);
         ArgosyClient client = ArgosyClient.builder()
                 .endpoints("g1-1")
-                .surroundings(new Surroundings(time, network, new Random(2)))
+                .surroundings(new ClientEnvironment(time, network, new Random(2)))
                 .build();
         time.await(client.link().route("t", Duration.ofSeconds(5)));
         return client;

@@ -112,7 +112,7 @@ final class FakeBulk extends BulkGrpc.BulkImplBase {
                     system.getKeysList(),
                     message.getUserPropertiesMap());
         }
-        return builder.seal(new CompactBatchBuilder.Labels(0, 77, 1, 1_000, 5, 100))
+        return builder.seal(new CompactBatchBuilder.HeaderFields(0, 77, 1, 1_000, 5, 100))
                 .toByteBuffer();
     }
 }

@@ -63,9 +63,9 @@ import io.argosy.proto.v2.TransactionResolution;
 import io.argosy.proto.v2.UpdateOffsetRequest;
 import io.argosy.proto.v2.UpdateOffsetResponse;
 import io.argosy.wire.batch.CompactBatch;
-import io.argosy.wire.batch.CompactCursor;
-import io.argosy.wire.bulk.BatchIn;
-import io.argosy.wire.bulk.BulkMethods;
+import io.argosy.wire.batch.CompactBatchCursor;
+import io.argosy.wire.bulk.BulkRpcDescriptors;
+import io.argosy.wire.bulk.InboundProduceRequest;
 import io.argosy.wire.protocol.ProtoTimes;
 import io.grpc.Context;
 import io.grpc.Contexts;
@@ -208,7 +208,7 @@ final class FakeCluster implements AutoCloseable {
         return ServerServiceDefinition.builder(BulkGrpc.SERVICE_NAME)
                 .addMethod(fetch)
                 .addMethod(
-                        BulkMethods.PRODUCE_SERVER,
+                        BulkRpcDescriptors.PRODUCE_SERVER,
                         ServerCalls.asyncBidiStreamingCall(answer ->
                                 Objects.requireNonNull(current.get(id)).produce(answer)))
                 .build();
@@ -306,7 +306,7 @@ final class FakeCluster implements AutoCloseable {
     synchronized void publish(String topic, String body) {
         topics.putIfAbsent(topic, 1);
         store(Message.newBuilder()
-                .setTopic(io.argosy.client.internal.Queue.resource("", topic))
+                .setTopic(io.argosy.client.internal.RouteQueue.resource("", topic))
                 .setBody(ByteString.copyFromUtf8(body))
                 .setSystemProperties(io.argosy.proto.v2.SystemProperties.newBuilder()
                         .setMessageId("id-" + body)
@@ -512,11 +512,11 @@ final class FakeCluster implements AutoCloseable {
         }
 
         /** A batch is answered as the messages in it would be. */
-        StreamObserver<BatchIn> produce(StreamObserver<ProduceResponse> answer) {
+        StreamObserver<InboundProduceRequest> produce(StreamObserver<ProduceResponse> answer) {
             String clientId = CLIENT_ID.get();
             return new StreamObserver<>() {
                 @Override
-                public void onNext(BatchIn request) {
+                public void onNext(InboundProduceRequest request) {
                     requestBatches.add(request.batches().size());
                     threads.execute(() -> {
                         ProduceResponse.Builder built = ProduceResponse.newBuilder();
@@ -555,16 +555,16 @@ final class FakeCluster implements AutoCloseable {
                     : outcome;
         }
 
-        private SendMessageRequest expanded(BatchIn request, int ordinal) {
-            BatchIn.Place place = request.batches().get(ordinal);
-            CompactBatch batch = ((CompactBatch.Checked.Sound)
+        private SendMessageRequest expanded(InboundProduceRequest request, int ordinal) {
+            InboundProduceRequest.BatchRange place = request.batches().get(ordinal);
+            CompactBatch batch = ((CompactBatch.CheckResult.Valid)
                             CompactBatch.check(ByteBuffer.wrap(request.bytes(), place.at(), place.sizeBytes())))
                     .batch();
             SendMessageRequest.Builder expanded = SendMessageRequest.newBuilder();
             ByteString bytes = ByteString.copyFrom(batch.bytes());
             int start = batch.bytes().position();
             ByteString bodies = ByteString.copyFrom(batch.openBodies().orElseThrow());
-            CompactCursor cursor = batch.cursor();
+            CompactBatchCursor cursor = batch.cursor();
             while (cursor.next()) {
                 int properties = cursor.propertiesLength() == 0 ? 0 : cursor.propertiesPosition() - start;
                 int system = cursor.systemLength() == 0 ? 0 : cursor.systemPosition() - start;
@@ -580,7 +580,7 @@ final class FakeCluster implements AutoCloseable {
                     expanded.addMessages(
                             Message.parseFrom(bytes.substring(properties, properties + cursor.propertiesLength()))
                                     .toBuilder()
-                                    .setTopic(io.argosy.client.internal.Queue.resource("", request.topic()))
+                                    .setTopic(io.argosy.client.internal.RouteQueue.resource("", request.topic()))
                                     .setSystemProperties(facts)
                                     .setBody(bodies.substring(
                                             cursor.bodyPosition(), cursor.bodyPosition() + cursor.bodyLength())));

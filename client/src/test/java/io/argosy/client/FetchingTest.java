@@ -65,7 +65,7 @@ final class FetchingTest {
         cluster.compact = compact;
         for (int i = 0; i < 25; i++) {
             cluster.publish(Message.newBuilder()
-                    .setTopic(io.argosy.client.internal.Queue.resource("", "t"))
+                    .setTopic(io.argosy.client.internal.RouteQueue.resource("", "t"))
                     .setBody(ByteString.copyFromUtf8("body " + i))
                     .putAllUserProperties(i % 2 == 0 ? Map.of() : Map.of("a", "b" + i, "c", "d"))
                     .setSystemProperties(SystemProperties.newBuilder()

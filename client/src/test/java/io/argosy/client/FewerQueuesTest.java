@@ -3,7 +3,7 @@ package io.argosy.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.argosy.client.internal.Surroundings;
+import io.argosy.client.internal.ClientEnvironment;
 import io.argosy.client.sim.SimulatedCluster;
 import io.argosy.client.sim.SimulatedGroup;
 import io.argosy.client.sim.SimulatedNetwork;
@@ -29,7 +29,7 @@ final class FewerQueuesTest {
         cluster.topic("t", 8);
         client = ArgosyClient.builder()
                 .endpoints("g1-1")
-                .surroundings(new Surroundings(time, network, new Random(2)))
+                .surroundings(new ClientEnvironment(time, network, new Random(2)))
                 .build();
         time.await(client.link().route("t", PATIENCE));
         producer = client.producer().build();

@@ -3,7 +3,7 @@ package io.argosy.client;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.client.internal.Surroundings;
+import io.argosy.client.internal.ClientEnvironment;
 import io.argosy.client.sim.Faults;
 import io.argosy.client.sim.SimulatedCluster;
 import io.argosy.client.sim.SimulatedGroup;
@@ -36,7 +36,7 @@ class ManyQueuesTest {
         ArgosyClient client = ArgosyClient.builder()
                 .endpoints("g1-1;g1-2;g1-3")
                 .clock(() -> Instant.ofEpochSecond(1_000_000_000, time.nanoTime()))
-                .surroundings(new Surroundings(time, network, random))
+                .surroundings(new ClientEnvironment(time, network, random))
                 .build();
         time.await(client.link().route("t", Duration.ofSeconds(10)));
         Producer producer = client.producer().inFlight(2, 4 << 20).build();

@@ -3,7 +3,7 @@ package io.argosy.client;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.client.internal.Surroundings;
+import io.argosy.client.internal.ClientEnvironment;
 import io.argosy.client.sim.SimulatedCluster;
 import io.argosy.client.sim.SimulatedGroup;
 import io.argosy.client.sim.SimulatedNetwork;
@@ -108,7 +108,7 @@ final class OrderInTroubleTest {
             ArgosyClient client = ArgosyClient.builder()
                     .endpoints("g1-1;g1-2;g1-3")
                     .clock(() -> Instant.ofEpochSecond(1_000_000_000, time.nanoTime()))
-                    .surroundings(new Surroundings(time, network, random))
+                    .surroundings(new ClientEnvironment(time, network, random))
                     .build();
             time.await(client.link().route("steps", Duration.ofSeconds(10)));
             producer = client.producer()

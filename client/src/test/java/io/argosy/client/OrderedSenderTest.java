@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.argosy.client.internal.send.Partition;
+import io.argosy.client.internal.send.Partitioner;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.MessageType;
 import io.argosy.proto.v2.SendMessageResponse;
@@ -248,7 +248,7 @@ final class OrderedSenderTest {
             assertThat(producer.send(later().queueIndex(2).build()).queue().queueId())
                     .isEqualTo(2);
             assertThat(producer.send(later().partitionKey("a").build()).queue().queueId())
-                    .isEqualTo(Partition.of("a", 4));
+                    .isEqualTo(Partitioner.of("a", 4));
             assertThatThrownBy(() -> producer.send(later().queueIndex(4).build()))
                     .hasMessageContaining("has 4 queues");
             assertThat(producer.bufferedBytes()).isZero();

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.argosy.client.internal.Route;
-import io.argosy.client.internal.send.Partition;
+import io.argosy.client.internal.TopicRoute;
+import io.argosy.client.internal.send.Partitioner;
 import io.argosy.proto.v2.Code;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -85,12 +85,12 @@ final class ProducerTest {
 
     @Test
     void aRouteThatChangesIsLearnedAndAnOldOneIsNotReadAgain() throws Exception {
-        BlockingQueue<Route> told = new LinkedBlockingQueue<>();
+        BlockingQueue<TopicRoute> told = new LinkedBlockingQueue<>();
         try (Producer producer = client.producer().build()) {
             producer.send(text("t", "1"));
             client.link().onRoute(told::add);
             client.link().refresh("t");
-            Route before = told.take();
+            TopicRoute before = told.take();
             client.link().refresh("t");
             assertThat(told.take()).isSameAs(before);
 
@@ -264,7 +264,7 @@ final class ProducerTest {
             }
         }
 
-        assertThat(queues).containsExactly(Partition.of("customer-7", 4));
+        assertThat(queues).containsExactly(Partitioner.of("customer-7", 4));
     }
 
     @Test

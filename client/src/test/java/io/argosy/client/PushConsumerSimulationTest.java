@@ -2,7 +2,7 @@ package io.argosy.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.client.internal.Surroundings;
+import io.argosy.client.internal.ClientEnvironment;
 import io.argosy.client.sim.SimulatedCluster;
 import io.argosy.client.sim.SimulatedExecutor;
 import io.argosy.client.sim.SimulatedGroup;
@@ -35,7 +35,7 @@ final class PushConsumerSimulationTest {
         cluster.topic("t", 1);
         client = ArgosyClient.builder()
                 .endpoints("g1-1;g1-2;g1-3")
-                .surroundings(new Surroundings(time, network, new Random(2)))
+                .surroundings(new ClientEnvironment(time, network, new Random(2)))
                 .build();
         time.await(client.link().route("t", Duration.ofSeconds(5)));
     }

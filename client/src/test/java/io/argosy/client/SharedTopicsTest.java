@@ -3,7 +3,7 @@ package io.argosy.client;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.client.internal.Surroundings;
+import io.argosy.client.internal.ClientEnvironment;
 import io.argosy.client.sim.SimulatedCluster;
 import io.argosy.client.sim.SimulatedGroup;
 import io.argosy.client.sim.SimulatedHost;
@@ -47,7 +47,7 @@ final class SharedTopicsTest {
         cluster.topic("t", 4);
         return ArgosyClient.builder()
                 .endpoints("g1-1")
-                .surroundings(new Surroundings(time, network, new Random(2)))
+                .surroundings(new ClientEnvironment(time, network, new Random(2)))
                 .build();
     }
 
@@ -76,7 +76,7 @@ final class SharedTopicsTest {
     private PullConsumer subscribed() {
         serve();
         PullConsumer consumer = consumer(client());
-        time.await(consumer.subscribing("t"));
+        time.await(consumer.subscribeAsync("t"));
         return consumer;
     }
 
@@ -152,7 +152,7 @@ final class SharedTopicsTest {
         committed.put(1, 1L);
         assigned = Set.of(0, 1);
         PullConsumer consumer = consumer(client);
-        time.await(consumer.subscribing("t"));
+        time.await(consumer.subscribeAsync("t"));
         assertThat(pollFor(consumer, Duration.ofSeconds(3))).containsExactly("1/1", "1/2");
 
         assigned = Set.of(0);
@@ -236,7 +236,7 @@ final class SharedTopicsTest {
     void aServerThatCannotShareQueuesIsNamedAsTooOld() {
         PullConsumer consumer = consumer(client());
 
-        CompletableFuture<Void> subscribing = consumer.subscribing("t");
+        CompletableFuture<Void> subscribing = consumer.subscribeAsync("t");
         time.awaitWithin(Duration.ofSeconds(20), subscribing::isDone);
 
         assertThat(subscribing)

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.argosy.client.internal.Surroundings;
+import io.argosy.client.internal.ClientEnvironment;
 import io.argosy.client.sim.SimulatedCluster;
 import io.argosy.client.sim.SimulatedExecutor;
 import io.argosy.client.sim.SimulatedGroup;
@@ -73,7 +73,7 @@ final class StaleRouteTest {
     private ArgosyClient newClient() {
         ArgosyClient fresh = ArgosyClient.builder()
                 .endpoints("g1-1")
-                .surroundings(new Surroundings(time, network, random))
+                .surroundings(new ClientEnvironment(time, network, random))
                 .build();
         time.await(fresh.link().route("t", Duration.ofSeconds(5)));
         time.pass(Duration.ofSeconds(1));
@@ -207,7 +207,7 @@ final class StaleRouteTest {
                 .subscribe("t")
                 .awaitDuration(Duration.ofSeconds(10))
                 .build()
-                .receiving(1, Duration.ofSeconds(30))
+                .startReceive(1, Duration.ofSeconds(30))
                 .result;
 
         moveTopic();

@@ -2,9 +2,9 @@ package io.argosy.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.client.internal.Traces;
+import io.argosy.client.internal.TracePropagator;
 import io.argosy.proto.v2.SystemProperties;
-import io.argosy.wire.name.AttributeRules;
+import io.argosy.wire.name.MessageAttributeRules;
 import io.opentelemetry.api.trace.Span;
 import io.opentelemetry.api.trace.SpanContext;
 import io.opentelemetry.api.trace.TraceFlags;
@@ -24,7 +24,7 @@ class TraceContextTest {
     private static Message inSpan(Message message) {
         Scope scope = Span.wrap(SENDING).makeCurrent();
         try {
-            return message.inTrace();
+            return message.withTraceContext();
         } finally {
             scope.close();
         }
@@ -39,8 +39,8 @@ class TraceContextTest {
         assertThat(sent.properties())
                 .containsEntry("traceparent", "00-" + TRACE + "-" + SPAN + "-01")
                 .containsEntry("region", "eu");
-        SpanContext working =
-                Traces.OF_PROGRAM.in(sent::properties, () -> Span.current().getSpanContext());
+        SpanContext working = TracePropagator.INSTANCE.runIn(
+                sent::properties, () -> Span.current().getSpanContext());
         assertThat(working.getTraceId()).isEqualTo(TRACE);
         assertThat(working.getSpanId()).isEqualTo(SPAN);
     }
@@ -54,8 +54,8 @@ class TraceContextTest {
                         .build(),
                 "g1");
 
-        SpanContext working =
-                Traces.OF_PROGRAM.in(received::trace, () -> Span.current().getSpanContext());
+        SpanContext working = TracePropagator.INSTANCE.runIn(
+                received::trace, () -> Span.current().getSpanContext());
 
         assertThat(working.getTraceId()).isEqualTo(TRACE);
         assertThat(working.getSpanId()).isEqualTo(SPAN);
@@ -67,20 +67,21 @@ class TraceContextTest {
                 .property("traceparent", "00-1-2-00")
                 .build();
         assertThat(inSpan(own).properties()).containsEntry("traceparent", "00-1-2-00");
-        assertThat(Message.of("orders", new byte[] {1}).inTrace().properties()).isEmpty();
+        assertThat(Message.of("orders", new byte[] {1}).withTraceContext().properties())
+                .isEmpty();
     }
 
     @Test
     void aMessageWithAllThePropertiesThatItMayHaveIsSentAsItIs() {
         Message.Builder many = Message.builder("orders", new byte[] {1});
-        for (int i = 0; i < AttributeRules.PROPERTIES_MAX; i++) {
+        for (int i = 0; i < MessageAttributeRules.PROPERTIES_MAX; i++) {
             many.property("p" + i, "x");
         }
         Message large = Message.builder("orders", new byte[] {1})
-                .property("large", "x".repeat(AttributeRules.BYTES_MAX - 20))
+                .property("large", "x".repeat(MessageAttributeRules.BYTES_MAX - 20))
                 .build();
 
-        assertThat(inSpan(many.build()).properties()).hasSize(AttributeRules.PROPERTIES_MAX);
+        assertThat(inSpan(many.build()).properties()).hasSize(MessageAttributeRules.PROPERTIES_MAX);
         assertThat(inSpan(large).properties()).containsOnlyKeys("large");
     }
 }

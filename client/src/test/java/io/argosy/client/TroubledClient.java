@@ -2,7 +2,7 @@ package io.argosy.client;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.argosy.client.internal.Surroundings;
+import io.argosy.client.internal.ClientEnvironment;
 import io.argosy.client.sim.SimulatedCluster;
 import io.argosy.client.sim.SimulatedExecutor;
 import io.argosy.client.sim.SimulatedGroup;
@@ -108,7 +108,7 @@ final class TroubledClient {
         this.client = ArgosyClient.builder()
                 .endpoints("g1-1;g1-2;g1-3")
                 .clock(() -> Instant.ofEpochSecond(1_000_000_000, time.nanoTime()))
-                .surroundings(new Surroundings(time, network, random))
+                .surroundings(new ClientEnvironment(time, network, random))
                 .build();
         time.await(client.link().route(TOPIC, Duration.ofSeconds(10)));
         this.producer = client.producer()
@@ -173,7 +173,7 @@ final class TroubledClient {
     }
 
     private void receive(SimpleConsumer consumer) {
-        consumer.receiving(32, Duration.ofSeconds(30)).result.whenComplete((messages, failure) -> {
+        consumer.startReceive(32, Duration.ofSeconds(30)).result.whenComplete((messages, failure) -> {
             if (failure == null) {
                 messages.forEach(message -> received.add(text(message)));
                 consumer.acknowledge(messages);

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.argosy.client.internal.Surroundings;
+import io.argosy.client.internal.ClientEnvironment;
 import io.argosy.client.sim.SimulatedCluster;
 import io.argosy.client.sim.SimulatedGroup;
 import io.argosy.client.sim.SimulatedNetwork;
@@ -58,7 +58,7 @@ final class WaitingBatchesTest {
         ArgosyClient client = ArgosyClient.builder()
                 .endpoints("g1-1;g1-2;g1-3")
                 .clock(() -> NOW)
-                .surroundings(new Surroundings(time, network, random))
+                .surroundings(new ClientEnvironment(time, network, random))
                 .build();
         time.await(client.link().route("t", Duration.ofSeconds(10)));
         producer = client.producer().buffer(64 << 20, Duration.ZERO).build();
@@ -110,7 +110,7 @@ final class WaitingBatchesTest {
         assertThat(singly()).containsExactly("before");
         assertThat(inBatches()).singleElement().satisfies(stored -> {
             assertThat(stored.body()).isEqualTo("after");
-            assertThat(stored.batch().waits()).isTrue();
+            assertThat(stored.batch().isPending()).isTrue();
             assertThat(stored.batch().dueMillis(0)).isEqualTo(CompactBatch.HALF);
         });
     }
@@ -131,7 +131,7 @@ final class WaitingBatchesTest {
         assertThat(inBatches()).hasSize(300).extracting(Stored::messageId).doesNotHaveDuplicates();
         assertThat(inBatches().stream().map(Stored::batch).distinct()).hasSize(6);
         assertThat(inBatches())
-                .allSatisfy(stored -> assertThat(stored.batch().waits())
+                .allSatisfy(stored -> assertThat(stored.batch().isPending())
                         .isEqualTo(!stored.body().equals("now")));
     }
 

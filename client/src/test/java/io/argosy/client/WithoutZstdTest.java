@@ -52,8 +52,8 @@ final class WithoutZstdTest {
     void aBatchThatItCannotOpenIsReportedAndNotSkipped() throws Exception {
         CompactBatchBuilder batch = new CompactBatchBuilder(new byte[64], "host");
         batch.add(ByteBuffer.wrap(BODY.getBytes(UTF_8)), Optional.empty(), List.of(), Map.of());
-        ByteString compressed =
-                ByteString.copyFrom(batch.seal(new CompactBatchBuilder.Labels(0, 77, 1, 1_000, 5, 100), BodyCodec.ZSTD)
+        ByteString compressed = ByteString.copyFrom(
+                batch.seal(new CompactBatchBuilder.HeaderFields(0, 77, 1, 1_000, 5, 100), BodyCodec.ZSTD)
                         .toByteBuffer());
         cluster.fetchScript = (replica, answer) -> answer.getRunsCount() == 0
                 ? answer

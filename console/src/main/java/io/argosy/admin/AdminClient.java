@@ -43,29 +43,33 @@ import java.util.function.Supplier;
 public final class AdminClient implements AutoCloseable {
 
     private static final long PAUSE_NANOS = Duration.ofMillis(200).toNanos();
-    private static final Duration SAY_AFTER = Duration.ofSeconds(1);
+    private static final Duration REPORT_AFTER = Duration.ofSeconds(1);
 
-    private final ClusterAccess access;
+    private final ClusterConnectionConfig access;
     private final Duration timeout;
-    private final TimeLeft time;
-    private final AdminDoor door;
+    private final RequestTimeBudget time;
+    private final AdminTransport transport;
     private final Optional<ClusterSecret> secret;
     private final Map<String, ManagedChannel> channels = new ConcurrentHashMap<>();
 
-    private AdminClient(ClusterAccess access, Duration timeout, AdminDoor door, Optional<ClusterSecret> secret) {
-        this(access, timeout, door, secret, System::nanoTime);
+    private AdminClient(
+            ClusterConnectionConfig access,
+            Duration timeout,
+            AdminTransport transport,
+            Optional<ClusterSecret> secret) {
+        this(access, timeout, transport, secret, System::nanoTime);
     }
 
     AdminClient(
-            ClusterAccess access,
+            ClusterConnectionConfig access,
             Duration timeout,
-            AdminDoor door,
+            AdminTransport transport,
             Optional<ClusterSecret> secret,
             LongSupplier nanoClock) {
-        this.time = new TimeLeft(timeout, nanoClock);
+        this.time = new RequestTimeBudget(timeout, nanoClock);
         this.access = access;
         this.timeout = timeout;
-        this.door = door;
+        this.transport = transport;
         this.secret = secret;
     }
 
@@ -75,18 +79,21 @@ public final class AdminClient implements AutoCloseable {
      * @param access must have the cluster secret or a user
      * @param timeout how long each request is retried
      */
-    public static AdminClient open(ClusterAccess access, Duration timeout) {
+    public static AdminClient open(ClusterConnectionConfig access, Duration timeout) {
         Optional<Path> file = access.secretFile();
         if (file.isEmpty()) {
 
-            return new AdminClient(access, timeout, new UserDoor(access.clientSettings()), Optional.empty());
+            return new AdminClient(access, timeout, new UserAuthTransport(access.clientSettings()), Optional.empty());
         }
         try {
             ClusterSecret secret = ClusterSecret.load(file.get());
             return new AdminClient(
-                    access, timeout, new SecretDoor(secret, access.peerFiles(), timeout), Optional.of(secret));
+                    access,
+                    timeout,
+                    new ClusterSecretTransport(secret, access.peerFiles(), timeout),
+                    Optional.of(secret));
         } catch (IOException e) {
-            throw CommandFailure.usage("cannot read the cluster secret in " + file.get() + ": " + FileProblem.of(e));
+            throw CommandFailure.usage("cannot read the cluster secret in " + file.get() + ": " + FileErrorText.of(e));
         } catch (IllegalArgumentException e) {
             throw CommandFailure.usage(String.valueOf(e.getMessage()));
         }
@@ -104,8 +111,10 @@ public final class AdminClient implements AutoCloseable {
     }
 
     /** Returns the encryptor for users' secrets: local with the cluster secret, and otherwise through a broker. */
-    public Sealing sealing() {
-        return door instanceof UserDoor user ? Sealing.by(this, user) : Sealing.with(secret(), new SecureRandom());
+    public UserSecretSealer sealing() {
+        return transport instanceof UserAuthTransport user
+                ? UserSecretSealer.by(this, user)
+                : UserSecretSealer.with(secret(), new SecureRandom());
     }
 
     /** Returns how long each request is retried. */
@@ -113,13 +122,13 @@ public final class AdminClient implements AutoCloseable {
         return timeout;
     }
 
-    public ClusterAccess access() {
+    public ClusterConnectionConfig access() {
         return access;
     }
 
     /** Fetches the cluster's broker groups from the configured endpoints. */
     private ClusterDescription cluster() {
-        try (ClusterClient client = access.client()) {
+        try (RetryingClusterClient client = access.client()) {
             return client.describe(timeout);
         }
     }
@@ -130,7 +139,7 @@ public final class AdminClient implements AutoCloseable {
     }
 
     /** Returns the only broker group in the list. If there are several, fails and asks for {@code --broker-group}. */
-    public static Group theOnly(List<Group> groups) {
+    public static Group requireSingle(List<Group> groups) {
         CommandFailure.usageIf(
                 groups.size() > 1, "there are several broker groups, choose one with --broker-group: " + names(groups));
         return groups.get(0);
@@ -140,7 +149,7 @@ public final class AdminClient implements AutoCloseable {
         return groups.stream()
                 .filter(group -> group.name().equals(name))
                 .findFirst()
-                .orElseThrow(() -> CommandFailure.refused(
+                .orElseThrow(() -> CommandFailure.rejected(
                         "there is no broker group '" + name + "'; the broker groups are: " + names(groups)));
     }
 
@@ -165,17 +174,17 @@ public final class AdminClient implements AutoCloseable {
      * Sends a request to the broker groups in parallel. A broker group that is not connected to a name server gets only
      * one short attempt, unless that is true for all of them.
      *
-     * @return the pending results, as described at {@link AtOnce#ask}
+     * @return the pending results, as described at {@link ParallelRequests#ask}
      */
-    public <T> List<Supplier<T>> atOnce(List<Group> groups, Function<Group, T> question) {
+    public <T> List<Supplier<T>> inParallel(List<Group> groups, Function<Group, T> question) {
         List<Group> up = BrokerGroups.up(groups);
-        return AtOnce.ask(
+        return ParallelRequests.ask(
                 groups,
                 group -> up.contains(group) ? question.apply(group) : time.briefly(() -> question.apply(group)));
     }
 
     private String noGroup() {
-        return MissingTopic.noGroup(access.endpoints());
+        return MissingTopicErrors.noGroup(access.endpoints());
     }
 
     private static String names(List<Group> groups) {
@@ -183,8 +192,8 @@ public final class AdminClient implements AutoCloseable {
     }
 
     /** Retries the request until the timeout while no replica responds or leads. Reports a long wait to the listener. */
-    public <T> T patiently(Supplier<T> question) {
-        return patiently(question, CommandFailure::isPassing);
+    public <T> T withRetries(Supplier<T> question) {
+        return withRetries(question, CommandFailure::isRetryable);
     }
 
     /**
@@ -192,7 +201,7 @@ public final class AdminClient implements AutoCloseable {
      *
      * @param again selects the failures that are retried
      */
-    public <T> T patiently(Supplier<T> question, Predicate<CommandFailure> again) {
+    public <T> T withRetries(Supplier<T> question, Predicate<CommandFailure> again) {
         return time.once(() -> repeat(question, again));
     }
 
@@ -211,7 +220,7 @@ public final class AdminClient implements AutoCloseable {
                 if (!again.test(e) || time.isUp() || Thread.currentThread().isInterrupted()) {
                     throw e;
                 }
-                if (!said && tried.compareTo(SAY_AFTER) >= 0) {
+                if (!said && tried.compareTo(REPORT_AFTER) >= 0) {
                     said = true;
                     access.listener().retrying(e.getMessage());
                 }
@@ -225,7 +234,7 @@ public final class AdminClient implements AutoCloseable {
     }
 
     /** Returns each replica's own status, or the error that prevented its response. */
-    public List<Said<DescribeReplicaResponse>> describeEach(Group group) {
+    public List<ReplicaResult<DescribeReplicaResponse>> describeEach(Group group) {
         return askEach(group.replicas(), AdminClient::describeReplica);
     }
 
@@ -253,9 +262,9 @@ public final class AdminClient implements AutoCloseable {
      * @param status returns the status that decides whether the response is a success
      */
     public <T> T ask(Group group, Function<AdminBlockingStub, T> call, Function<T, AdminStatus> status) {
-        return patiently(
+        return withRetries(
                 () -> askOnce(group, call, status),
-                failure -> failure.isPassing() && failure.code().isEmpty());
+                failure -> failure.isRetryable() && failure.code().isEmpty());
     }
 
     /** Tries each replica once, for callers that have their own retry policy. */
@@ -264,15 +273,15 @@ public final class AdminClient implements AutoCloseable {
     }
 
     public <T> T askOnce(Group group, Function<AdminBlockingStub, T> call, Function<T, AdminStatus> status) {
-        return time.once(() -> round(group, call, status));
+        return time.once(() -> tryReplicas(group, call, status));
     }
 
-    private <T> T round(Group group, Function<AdminBlockingStub, T> call, Function<T, AdminStatus> status) {
+    private <T> T tryReplicas(Group group, Function<AdminBlockingStub, T> call, Function<T, AdminStatus> status) {
         List<Replica> order = new ArrayList<>(group.replicas());
-        order.removeIf(replica -> door.address(replica).isEmpty());
+        order.removeIf(replica -> transport.address(replica).isEmpty());
         // Snapshot the unresponsive replicas: other threads update the set, and sort keys must be stable.
         List<Replica> silent = order.stream()
-                .filter(replica -> time.wasSilent(door.address(replica)))
+                .filter(replica -> time.wasUnresponsive(transport.address(replica)))
                 .toList();
         order.sort(Comparator.<Replica, Boolean>comparing(silent::contains)
                 .thenComparing(replica ->
@@ -281,22 +290,22 @@ public final class AdminClient implements AutoCloseable {
                 + ": check the 'admin' addresses under 'replicas' in the broker configuration");
         int whyWeight = 0;
         for (int i = 0; i < order.size(); i++) {
-            String address = door.address(order.get(i));
+            String address = transport.address(order.get(i));
             T answer;
             try {
                 answer = call(address, i + 1 < order.size(), call);
             } catch (CommandFailure e) {
-                if (door.refusesForAll() && e.isRefused()) {
+                if (transport.isRejectionFinal() && e.isRejected()) {
                     throw e;
                 }
                 // Try the other replicas, and keep the most informative error: "no leader" outranks a rejected secret,
                 // which outranks an unreachable replica.
-                int weight = e.isPassing() ? 1 : 2;
+                int weight = e.isRetryable() ? 1 : 2;
                 if (weight > whyWeight) {
                     why = e;
                     whyWeight = weight;
                 }
-                if (time.isUp() && time.wasSilent(address)) {
+                if (time.isUp() && time.wasUnresponsive(address)) {
                     break;
                 }
                 continue;
@@ -312,24 +321,25 @@ public final class AdminClient implements AutoCloseable {
     }
 
     /** The response of one replica, or the error that prevented it. */
-    public record Said<T>(Replica replica, Optional<T> answer, Optional<CommandFailure> failure) {
+    public record ReplicaResult<T>(Replica replica, Optional<T> answer, Optional<CommandFailure> failure) {
 
         /** Returns whether the replica rejected the request, for example for a wrong secret or a missing permission. */
         public boolean refused() {
-            return failure.filter(why -> why.isRefused()).isPresent();
+            return failure.filter(why -> why.isRejected()).isPresent();
         }
     }
 
     /** Sends the request to the replicas in parallel, and returns their results in the same order. */
-    public <T extends Message> List<Said<T>> askEach(List<Replica> replicas, Function<AdminBlockingStub, T> call) {
-        return AtOnce.ask(replicas, replica -> askOne(replica, call)).stream()
+    public <T extends Message> List<ReplicaResult<T>> askEach(
+            List<Replica> replicas, Function<AdminBlockingStub, T> call) {
+        return ParallelRequests.ask(replicas, replica -> askOne(replica, call)).stream()
                 .map(Supplier::get)
                 .toList();
     }
 
-    private <T extends Message> Said<T> askOne(Replica replica, Function<AdminBlockingStub, T> call) {
-        if (door.address(replica).isEmpty()) {
-            return new Said<>(
+    private <T extends Message> ReplicaResult<T> askOne(Replica replica, Function<AdminBlockingStub, T> call) {
+        if (transport.address(replica).isEmpty()) {
+            return new ReplicaResult<>(
                     replica,
                     Optional.empty(),
                     Optional.of(CommandFailure.unreachable(
@@ -337,9 +347,9 @@ public final class AdminClient implements AutoCloseable {
                                     + " the broker configuration")));
         }
         try {
-            return new Said<>(replica, Optional.of(askAt(door.address(replica), call)), Optional.empty());
+            return new ReplicaResult<>(replica, Optional.of(askAt(transport.address(replica), call)), Optional.empty());
         } catch (CommandFailure e) {
-            return new Said<>(replica, Optional.empty(), Optional.of(e));
+            return new ReplicaResult<>(replica, Optional.empty(), Optional.of(e));
         }
     }
 
@@ -363,17 +373,18 @@ public final class AdminClient implements AutoCloseable {
     }
 
     private <T> T call(String address, boolean othersFollow, Function<AdminBlockingStub, T> call) {
-        secret.ifPresent(ClusterSecret::look); // Reload the secret, which may be rotated during a long-running command.
+        secret.ifPresent(
+                ClusterSecret::reload); // Reload the secret, which may be rotated during a long-running command.
         ManagedChannel channel = channelTo(address, time.toConnect(address, othersFollow));
         try {
-            return call.apply(door.prepare(AdminGrpc.newBlockingStub(channel)
+            return call.apply(transport.prepare(AdminGrpc.newBlockingStub(channel)
                     .withDeadlineAfter(time.toAnswer().toNanos(), TimeUnit.NANOSECONDS)));
         } catch (StatusRuntimeException e) {
             if (e.getStatus().getCode() == Status.Code.DEADLINE_EXCEEDED && channels.remove(address, channel)) {
-                time.noteSilence(address);
+                time.markUnresponsive(address);
                 channel.shutdown(); // Reconnecting detects the replica's recovery sooner than another request would.
             }
-            throw door.explain(address, e.getStatus());
+            throw transport.explain(address, e.getStatus());
         }
     }
 
@@ -382,7 +393,7 @@ public final class AdminClient implements AutoCloseable {
         if (known != null) {
             return known;
         }
-        ManagedChannel made = time.connect(address, within, () -> door.connect(address, within));
+        ManagedChannel made = time.connect(address, within, () -> transport.connect(address, within));
         ManagedChannel first = channels.putIfAbsent(address, made);
         if (first == null) {
             return made;
@@ -404,13 +415,13 @@ public final class AdminClient implements AutoCloseable {
 
     private static int exitCode(AdminCode code) {
         return switch (code) {
-            case ADMIN_CODE_OK -> ExitCodes.OK;
+            case ADMIN_CODE_OK -> CliExitCodes.OK;
             case ADMIN_CODE_INVALID_ARGUMENT,
                     ADMIN_CODE_NOT_FOUND,
                     ADMIN_CODE_ALREADY_EXISTS,
-                    ADMIN_CODE_FAILED_PRECONDITION -> ExitCodes.REFUSED;
-            case ADMIN_CODE_NO_LEADER -> ExitCodes.NOT_REACHABLE;
-            case ADMIN_CODE_UNKNOWN_OUTCOME, ADMIN_CODE_INTERNAL, UNRECOGNIZED -> ExitCodes.FAILED;
+                    ADMIN_CODE_FAILED_PRECONDITION -> CliExitCodes.REFUSED;
+            case ADMIN_CODE_NO_LEADER -> CliExitCodes.NOT_REACHABLE;
+            case ADMIN_CODE_UNKNOWN_OUTCOME, ADMIN_CODE_INTERNAL, UNRECOGNIZED -> CliExitCodes.FAILED;
         };
     }
 

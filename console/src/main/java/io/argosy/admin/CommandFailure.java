@@ -13,7 +13,7 @@ public final class CommandFailure extends RuntimeException {
 
     private final int exitCode;
     private final AdminCode code;
-    private final boolean passing;
+    private final boolean retryable;
     private final boolean older;
 
     public CommandFailure(int exitCode, String message) {
@@ -29,17 +29,17 @@ public final class CommandFailure extends RuntimeException {
         this(exitCode, code, code == AdminCode.ADMIN_CODE_NO_LEADER, false, message);
     }
 
-    private CommandFailure(int exitCode, AdminCode code, boolean passing, boolean older, String message) {
+    private CommandFailure(int exitCode, AdminCode code, boolean retryable, boolean older, String message) {
         super(message);
         this.exitCode = exitCode;
         this.code = code;
-        this.passing = passing;
+        this.retryable = retryable;
         this.older = older;
     }
 
     /** Returns a failure for an invalid command line. */
     public static CommandFailure usage(String message) {
-        return new CommandFailure(ExitCodes.USAGE, message);
+        return new CommandFailure(CliExitCodes.USAGE, message);
     }
 
     /** Throws a {@link #usage} failure if the condition is true. */
@@ -55,34 +55,34 @@ public final class CommandFailure extends RuntimeException {
         }
     }
 
-    public static void refusedIf(Optional<String> problem) {
+    public static void rejectIf(Optional<String> problem) {
         if (problem.isPresent()) {
-            throw refused(problem.get());
+            throw rejected(problem.get());
         }
     }
 
-    public static CommandFailure refused(String message) {
-        return new CommandFailure(ExitCodes.REFUSED, message);
+    public static CommandFailure rejected(String message) {
+        return new CommandFailure(CliExitCodes.REFUSED, message);
     }
 
     /** Returns a failure for a topic or consumer group that does not exist. */
     public static CommandFailure missing(String message) {
-        return new CommandFailure(ExitCodes.REFUSED, AdminCode.ADMIN_CODE_NOT_FOUND, message);
+        return new CommandFailure(CliExitCodes.REFUSED, AdminCode.ADMIN_CODE_NOT_FOUND, message);
     }
 
-    /** Throws a {@link #refused} failure if the condition is true. */
-    public static void refusedIf(boolean wrong, String message) {
+    /** Throws a {@link #rejected} failure if the condition is true. */
+    public static void rejectIf(boolean wrong, String message) {
         if (wrong) {
-            throw refused(message);
+            throw rejected(message);
         }
     }
 
     public static CommandFailure failed(String message) {
-        return new CommandFailure(ExitCodes.FAILED, message);
+        return new CommandFailure(CliExitCodes.FAILED, message);
     }
 
     public static CommandFailure unreachable(String message) {
-        return new CommandFailure(ExitCodes.NOT_REACHABLE, message);
+        return new CommandFailure(CliExitCodes.NOT_REACHABLE, message);
     }
 
     /** Restores the interrupt flag of the current thread, and returns the failure to throw. */
@@ -92,17 +92,17 @@ public final class CommandFailure extends RuntimeException {
     }
 
     /** Converts an error of the Java client. If the cluster is unreachable, the message names the likely cause. */
-    public static CommandFailure of(ArgosyException failure, Optional<ClusterAccess> cluster) {
+    public static CommandFailure of(ArgosyException failure, Optional<ClusterConnectionConfig> cluster) {
         String message = failure.getMessage();
         if (failure instanceof ArgosyException.NotReachable) {
-            return unreachable(cluster.map(access -> Reachability.explain(access, message, Reachability.LEADERLESS))
+            return unreachable(cluster.map(access -> EndpointProbe.explain(access, message, EndpointProbe.LEADERLESS))
                     .orElse(message));
         }
-        return failure instanceof ArgosyException.Refused ? refused(message) : failed(message);
+        return failure instanceof ArgosyException.Refused ? rejected(message) : failed(message);
     }
 
     /** Converts any exception of an operation. An unexpected exception becomes a general failure that names it. */
-    public static CommandFailure from(RuntimeException failure, ClusterAccess cluster) {
+    public static CommandFailure from(RuntimeException failure, ClusterConnectionConfig cluster) {
         if (failure instanceof ArgosyException error) {
             return of(error, Optional.of(cluster));
         }
@@ -110,22 +110,22 @@ public final class CommandFailure extends RuntimeException {
     }
 
     /** Returns a retryable failure for a server that does not respond. */
-    public static CommandFailure silent(String message) {
-        return new CommandFailure(ExitCodes.NOT_REACHABLE, AdminCode.ADMIN_CODE_OK, true, false, message);
+    public static CommandFailure noResponse(String message) {
+        return new CommandFailure(CliExitCodes.NOT_REACHABLE, AdminCode.ADMIN_CODE_OK, true, false, message);
     }
 
     /** Returns a failure for an older broker that does not support the request. */
-    public static CommandFailure unknown(String message) {
-        return new CommandFailure(ExitCodes.NOT_REACHABLE, AdminCode.ADMIN_CODE_OK, false, true, message);
+    public static CommandFailure unsupported(String message) {
+        return new CommandFailure(CliExitCodes.NOT_REACHABLE, AdminCode.ADMIN_CODE_OK, false, true, message);
     }
 
     /** Returns whether a retry may succeed, for example once a server has started or an election has finished. */
-    public boolean isPassing() {
-        return passing;
+    public boolean isRetryable() {
+        return retryable;
     }
 
     /** Returns whether the broker runs an older version that does not support the request. */
-    public boolean isOfOlderBroker() {
+    public boolean isUnsupported() {
         return older;
     }
 
@@ -143,17 +143,17 @@ public final class CommandFailure extends RuntimeException {
         return code == AdminCode.ADMIN_CODE_UNKNOWN_OUTCOME;
     }
 
-    public boolean isRefused() {
-        return exitCode == ExitCodes.REFUSED;
+    public boolean isRejected() {
+        return exitCode == CliExitCodes.REFUSED;
     }
 
     /** Whether a retry of the same request has the same outcome. */
     public boolean isPermanent() {
-        return isRefused() || exitCode == ExitCodes.USAGE;
+        return isRejected() || exitCode == CliExitCodes.USAGE;
     }
 
     public boolean isUnreachable() {
-        return exitCode == ExitCodes.NOT_REACHABLE;
+        return exitCode == CliExitCodes.NOT_REACHABLE;
     }
 
     /** Returns the response, or nothing if the resource does not exist. */

@@ -1,11 +1,11 @@
 package io.argosy.console;
 
 import io.argosy.admin.AdminClient;
-import io.argosy.admin.ClusterAccess;
+import io.argosy.admin.BrokerGroupFanOut;
+import io.argosy.admin.ClusterConnectionConfig;
 import io.argosy.admin.CommandFailure;
-import io.argosy.admin.EachBrokerGroup;
-import io.argosy.admin.change.Change;
 import io.argosy.admin.change.ChangeResult;
+import io.argosy.admin.change.ClusterChange;
 import java.util.List;
 import java.util.StringJoiner;
 
@@ -19,24 +19,24 @@ public interface ChangeRunner {
      * @param out the text of the result
      * @param err the notes, the warnings and the error
      */
-    record Answer(int exitCode, String out, String err) {}
+    record ChangeOutput(int exitCode, String out, String err) {}
 
     /** @param brokerGroups the names of the broker groups to change; empty for all */
-    Answer run(Change change, List<String> brokerGroups);
+    ChangeOutput run(ClusterChange change, List<String> brokerGroups);
 
-    static ChangeRunner of(ClusterAccess cluster) {
+    static ChangeRunner of(ClusterConnectionConfig cluster) {
         return (change, brokerGroups) -> {
             StringJoiner notes = new StringJoiner(System.lineSeparator());
-            EachBrokerGroup each = new EachBrokerGroup(notes::add, brokerGroups);
+            BrokerGroupFanOut each = new BrokerGroupFanOut(notes::add, brokerGroups);
 
             try (AdminClient admin = cluster.admin()) {
                 ChangeResult result = change.apply(admin, each);
                 result.notes().forEach(notes::add);
-                return new Answer(each.exitCode(), result.text(Integer.MAX_VALUE), notes.toString());
+                return new ChangeOutput(each.exitCode(), result.text(Integer.MAX_VALUE), notes.toString());
             } catch (RuntimeException e) {
                 CommandFailure failure = CommandFailure.from(e, cluster);
                 notes.add("argosy: " + failure.getMessage());
-                return new Answer(failure.exitCode(), "", notes.toString());
+                return new ChangeOutput(failure.exitCode(), "", notes.toString());
             }
         };
     }

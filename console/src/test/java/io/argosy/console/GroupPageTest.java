@@ -15,8 +15,8 @@ import org.junit.jupiter.api.Test;
 final class GroupPageTest {
 
     private final InstantSource clock = InstantSource.fixed(Instant.parse("2026-01-31T12:00:00Z"));
-    private final Watcher watcher =
-            new Watcher(ScriptedCluster.backend(this::answer).reader(), clock, Duration.ofSeconds(1));
+    private final ClusterPoller watcher =
+            new ClusterPoller(ScriptedCluster.backend(this::answer).reader(), clock, Duration.ofSeconds(1));
 
     private long lag = 773;
     private int clients = 1;
@@ -28,10 +28,10 @@ final class GroupPageTest {
 
     @Test
     void theChartEndsAtTheLagInTheHeadlineEvenIfTheWatcherPollsMeanwhile() {
-        watcher.look();
-        Known snapshot = watcher.known();
+        watcher.poll();
+        CachedClusterSnapshot snapshot = watcher.snapshot();
         lag = 864;
-        watcher.look();
+        watcher.poll();
 
         JsonNode page = page(snapshot);
 
@@ -41,30 +41,31 @@ final class GroupPageTest {
 
     @Test
     void messagesAreInFlightOnlyWhileAConsumerIsConnected() {
-        watcher.look();
-        assertThat(page(watcher.known()).at("/figures/inFlight").asLong()).isEqualTo(700);
+        watcher.poll();
+        assertThat(page(watcher.snapshot()).at("/figures/inFlight").asLong()).isEqualTo(700);
 
         clients = 0;
-        watcher.look();
+        watcher.poll();
 
-        JsonNode figures = page(watcher.known()).path("figures");
+        JsonNode figures = page(watcher.snapshot()).path("figures");
         assertThat(figures.path("inFlight").asLong(-1)).isZero();
         assertThat(figures.path("lag").asLong()).isEqualTo(773);
     }
 
-    private JsonNode page(Known snapshot) {
-        try (Jobs jobs = new Jobs(Duration.ofSeconds(1))) {
-            return new Api(watcher, () -> snapshot, ScriptedCluster.backend(this::answer), "", jobs, clock)
+    private JsonNode page(CachedClusterSnapshot snapshot) {
+        try (BackgroundChangeRunner jobs = new BackgroundChangeRunner(Duration.ofSeconds(1))) {
+            return new ConsoleApiHandler(
+                            watcher, () -> snapshot, ScriptedCluster.backend(this::answer), "", jobs, clock)
                     .read("groups/billing", Map.of())
                     .body();
         }
     }
 
-    private ChangeRunner.Answer answer(List<String> words, boolean json) {
+    private ChangeRunner.ChangeOutput answer(List<String> words, boolean json) {
         String groups = """
                 {"items": [{"name": "billing", "brokerGroup": "g1", "lag": %s, "lagSeconds": 90, "done": 10,
                   "inFlight": 700, "clients": %s, "topics": ["orders"]}]}
                 """.formatted(lag, clients);
-        return new ChangeRunner.Answer(0, words.equals(List.of("group", "list")) ? groups : "{}", "");
+        return new ChangeRunner.ChangeOutput(0, words.equals(List.of("group", "list")) ? groups : "{}", "");
     }
 }

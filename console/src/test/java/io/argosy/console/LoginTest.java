@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.sun.net.httpserver.HttpServer;
-import io.argosy.admin.format.Json;
+import io.argosy.admin.format.JsonDocuments;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -40,16 +40,16 @@ class LoginTest {
             HttpClient.newBuilder().connectTimeout(Duration.ofSeconds(10)).build();
     private volatile Instant now = Instant.parse("2026-01-31T08:00:00Z");
     private volatile String access = "log";
-    private Optional<Console> started = Optional.empty();
+    private Optional<WebConsoleServer> started = Optional.empty();
     private String token = "";
     private String key = "";
     private String cookie = "";
 
-    private Backend commands(String user, String secret) {
+    private ConsoleBackend commands(String user, String secret) {
         return ScriptedCluster.backend((words, json) -> {
             ran.add(user + ": " + String.join(" ", words));
             if (!secret.equals("right")) {
-                return new ChangeRunner.Answer(4, "", "argosy: there is no user '" + user + "' with this secret");
+                return new ChangeRunner.ChangeOutput(4, "", "argosy: there is no user '" + user + "' with this secret");
             }
             String topics = "{\"name\": \"orders\"}" + (user.isEmpty() ? ", {\"name\": \"salaries\"}" : "");
             String out = switch (String.join(" ", words)) {
@@ -60,7 +60,7 @@ class LoginTest {
                     user.isEmpty() ? "{\"items\": [{\"name\": \"payroll\", \"lag\": 7}]}" : "{\"items\": []}";
                 default -> json ? "{}" : "done";
             };
-            return new ChangeRunner.Answer(0, out, "");
+            return new ChangeRunner.ChangeOutput(0, out, "");
         });
     }
 
@@ -68,7 +68,7 @@ class LoginTest {
     void start() throws Exception {
         HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         server.setExecutor(Executors.newCachedThreadPool());
-        Console console = Console.start(
+        WebConsoleServer console = WebConsoleServer.start(
                 server, commands("", "right"), this::commands, () -> now, RandomGenerator.of("L64X128MixRandom"));
         started = Optional.of(console);
         token = console.address("127.0.0.1").replaceFirst(".*token=", "");
@@ -77,7 +77,7 @@ class LoginTest {
 
     @AfterEach
     void stop() {
-        started.ifPresent(Console::close);
+        started.ifPresent(WebConsoleServer::close);
     }
 
     private String wants() throws Exception {
@@ -188,16 +188,16 @@ class LoginTest {
         assertThat(get("/api/overview", key, cookie).statusCode()).isEqualTo(401);
 
         logIn();
-        now = now.plus(Sessions.IDLE);
+        now = now.plus(LoginSessionStore.IDLE);
         assertThat(get("/api/overview", key, cookie).statusCode()).isEqualTo(200);
-        now = now.plus(Sessions.IDLE).plusMillis(1);
+        now = now.plus(LoginSessionStore.IDLE).plusMillis(1);
         assertThat(get("/api/overview", key, cookie).statusCode()).isEqualTo(401);
 
         logIn();
-        Instant end = now.plus(Sessions.LONGEST);
+        Instant end = now.plus(LoginSessionStore.LONGEST);
         while (!now.isAfter(end)) {
             assertThat(get("/api/overview", key, cookie).statusCode()).isEqualTo(200);
-            now = now.plus(Sessions.IDLE);
+            now = now.plus(LoginSessionStore.IDLE);
         }
         now = end.plusMillis(1);
         assertThat(get("/api/overview", key, cookie).statusCode()).isEqualTo(401);
@@ -215,7 +215,7 @@ class LoginTest {
         HttpRequest.Builder request = HttpRequest.newBuilder(
                 URI.create("http://127.0.0.1:" + started.orElseThrow().port() + path));
         if (!header.isEmpty()) {
-            request.header(Door.HEADER, header);
+            request.header(AccessTokenAuthenticator.HEADER, header);
         }
         return sent.isEmpty() ? request : request.header("Cookie", "other=1; " + sent);
     }
@@ -225,6 +225,6 @@ class LoginTest {
     }
 
     private static JsonNode json(HttpResponse<String> answer) throws IOException {
-        return Json.MAPPER.readTree(answer.body());
+        return JsonDocuments.MAPPER.readTree(answer.body());
     }
 }

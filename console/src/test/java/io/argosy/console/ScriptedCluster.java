@@ -2,28 +2,28 @@ package io.argosy.console;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
+import io.argosy.admin.CliExitCodes;
 import io.argosy.admin.CommandFailure;
-import io.argosy.admin.ExitCodes;
 import io.argosy.admin.change.ConfigureGroup;
-import io.argosy.admin.format.Json;
+import io.argosy.admin.format.JsonDocuments;
 import io.argosy.admin.health.ClusterHealth;
+import io.argosy.admin.health.HealthIssue;
+import io.argosy.admin.health.HealthIssueKind;
 import io.argosy.admin.health.Samples;
-import io.argosy.admin.health.Trouble;
-import io.argosy.admin.health.TroubleKind;
+import io.argosy.admin.query.ClusterQuery;
 import io.argosy.admin.query.CountDeadLetters;
 import io.argosy.admin.query.CountFailureReasons;
 import io.argosy.admin.query.DescribeCaller;
 import io.argosy.admin.query.DescribeCluster;
 import io.argosy.admin.query.DescribeGroup;
+import io.argosy.admin.query.DisplayMessage;
 import io.argosy.admin.query.FindMessages;
 import io.argosy.admin.query.ListClients;
 import io.argosy.admin.query.ListGroups;
+import io.argosy.admin.query.ListResult;
 import io.argosy.admin.query.ListTopics;
-import io.argosy.admin.query.Listing;
 import io.argosy.admin.query.MessageFinder;
-import io.argosy.admin.query.Query;
-import io.argosy.admin.query.Report;
-import io.argosy.admin.query.ShownMessage;
+import io.argosy.admin.query.QueryResult;
 import io.argosy.client.ClusterDescription;
 import io.argosy.client.internal.admin.BrokerGroupAdmin.ListedTopic;
 import io.argosy.proto.v1.AccessMode;
@@ -44,16 +44,16 @@ import java.util.Optional;
 interface ScriptedCluster {
 
     /** @param json true for a query, false for the command behind a button */
-    ChangeRunner.Answer answer(List<String> words, boolean json);
+    ChangeRunner.ChangeOutput answer(List<String> words, boolean json);
 
-    private static String command(Query<?> query) {
+    private static String command(ClusterQuery<?> query) {
         if (query instanceof FindMessages find) {
             String key = find.filter().getKey();
             return "message " + (key.isEmpty() ? "list" : "query") + " --limit=" + find.limit() + option("--key=", key)
                     + option("--from=", find.from()) + option("--to=", find.to())
                     + option("-- ", find.filter().getTopic());
         }
-        return Map.<Query<?>, String>of(
+        return Map.<ClusterQuery<?>, String>of(
                         new DescribeCaller(),
                         "user whoami",
                         new DescribeCluster(false),
@@ -73,22 +73,22 @@ interface ScriptedCluster {
         return value.isEmpty() ? "" : " " + name + value;
     }
 
-    static Backend backend(ScriptedCluster script) {
-        ClusterReader reader = new ClusterReader() {
+    static ConsoleBackend backend(ScriptedCluster script) {
+        ClusterQueryRunner reader = new ClusterQueryRunner() {
             @Override
             @SuppressWarnings("unchecked") // toReport returns the result type of each query.
-            public <R extends Report> Response<R> read(Query<R> query) {
-                ChangeRunner.Answer answer = ask(script, query);
+            public <R extends QueryResult> Response<R> read(ClusterQuery<R> query) {
+                ChangeRunner.ChangeOutput answer = ask(script, query);
                 return new Response<>(
-                        (R) toReport(query, parse(answer)), answer.exitCode() == ExitCodes.OK, answer.err());
+                        (R) toReport(query, parse(answer)), answer.exitCode() == CliExitCodes.OK, answer.err());
             }
 
             @Override
-            public JsonNode json(Query<?> query) {
+            public JsonNode json(ClusterQuery<?> query) {
                 return parse(ask(script, query));
             }
         };
-        return new Backend(
+        return new ConsoleBackend(
                 reader,
                 (change, brokerGroups) -> script.answer(
                         List.of(
@@ -98,23 +98,23 @@ interface ScriptedCluster {
                         false));
     }
 
-    private static ChangeRunner.Answer ask(ScriptedCluster script, Query<?> query) {
-        ChangeRunner.Answer answer = script.answer(List.of(command(query).split(" ")), true);
-        if (answer.exitCode() != ExitCodes.OK && answer.exitCode() != ExitCodes.PARTIAL) {
+    private static ChangeRunner.ChangeOutput ask(ScriptedCluster script, ClusterQuery<?> query) {
+        ChangeRunner.ChangeOutput answer = script.answer(List.of(command(query).split(" ")), true);
+        if (answer.exitCode() != CliExitCodes.OK && answer.exitCode() != CliExitCodes.PARTIAL) {
             throw new CommandFailure(answer.exitCode(), answer.err().replaceFirst("^argosy: ", ""));
         }
         return answer;
     }
 
-    private static JsonNode parse(ChangeRunner.Answer answer) {
+    private static JsonNode parse(ChangeRunner.ChangeOutput answer) {
         try {
-            return Json.MAPPER.readTree(answer.out());
+            return JsonDocuments.MAPPER.readTree(answer.out());
         } catch (JsonProcessingException e) {
             throw new AssertionError(e);
         }
     }
 
-    private static Report toReport(Query<?> query, JsonNode json) {
+    private static QueryResult toReport(ClusterQuery<?> query, JsonNode json) {
         JsonNode items = json.path("items");
         if (query instanceof DescribeCaller) {
             AccessMode mode = AccessMode.valueOf(
@@ -125,26 +125,27 @@ interface ScriptedCluster {
                     .build());
         }
         if (query instanceof DescribeCluster) {
-            List<Trouble> troubles = Samples.each(
+            List<HealthIssue> troubles = Samples.each(
                     json.path("troubles"),
-                    each -> new Trouble(
-                            TroubleKind.valueOf(each.path("code").asText()),
+                    each -> new HealthIssue(
+                            HealthIssueKind.valueOf(each.path("code").asText()),
                             each.path("thing").asText(),
                             each.path("what").asText()));
             return new DescribeCluster.Result(
                     new ClusterDescription(List.of()), List.of(), new ClusterHealth(troubles), "");
         }
         if (query instanceof ListTopics) {
-            return new Listing<>("Topic", Samples.each(items, ScriptedCluster::topic), ListTopics.FIELDS);
+            return new ListResult<>("Topic", Samples.each(items, ScriptedCluster::topic), ListTopics.FIELDS);
         }
         if (query instanceof ListGroups) {
-            return new Listing<>("ConsumerGroup", Samples.each(items, Samples::groupRow), ListGroups.FIELDS);
+            return new ListResult<>("ConsumerGroup", Samples.each(items, Samples::groupRow), ListGroups.FIELDS);
         }
         if (query instanceof CountDeadLetters) {
-            return new Listing<>("DeadLetters", Samples.each(items, ScriptedCluster::letters), CountDeadLetters.FIELDS);
+            return new ListResult<>(
+                    "DeadLetters", Samples.each(items, ScriptedCluster::letters), CountDeadLetters.FIELDS);
         }
         if (query instanceof ListClients) {
-            return new Listing<>("Client", Samples.each(items, ScriptedCluster::client), ListClients.FIELDS);
+            return new ListResult<>("Client", Samples.each(items, ScriptedCluster::client), ListClients.FIELDS);
         }
         if (query instanceof FindMessages) {
             return new FindMessages.Result(
@@ -173,13 +174,14 @@ interface ScriptedCluster {
                 row.path("brokerGroup").asText());
     }
 
-    private static CountDeadLetters.Letters letters(JsonNode row) {
-        return new CountDeadLetters.Letters(
+    private static CountDeadLetters.DeadLetterCounts letters(JsonNode row) {
+        return new CountDeadLetters.DeadLetterCounts(
                 row.path("name").asText(),
                 row.path("brokerGroup").asText(),
                 row.path("letters").asLong(),
                 Optional.ofNullable(row.get("waiting")).map(JsonNode::asLong),
-                Optional.of(new CountDeadLetters.Again(row.path("failedAgain").asLong(), false)));
+                Optional.of(new CountDeadLetters.RepeatedFailures(
+                        row.path("failedAgain").asLong(), false)));
     }
 
     private static ListClients.Row client(JsonNode row) {
@@ -191,10 +193,10 @@ interface ScriptedCluster {
         return new ListClients.Row(client, "g1", Instant.ofEpochMilli(Samples.millis(row, "leftAt")));
     }
 
-    private static ShownMessage message(JsonNode row) {
+    private static DisplayMessage message(JsonNode row) {
         var message = io.argosy.proto.v2.Message.newBuilder();
         message.getSystemPropertiesBuilder().setMessageId(row.path("messageId").asText());
-        return ShownMessage.of(
+        return DisplayMessage.of(
                 FoundMessage.newBuilder()
                         .setMessage(message.build().toByteString())
                         .setOffset(0)

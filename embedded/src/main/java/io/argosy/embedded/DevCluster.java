@@ -6,13 +6,13 @@ import io.argosy.broker.ReplicaAddresses;
 import io.argosy.namesrv.Namesrv;
 import io.argosy.namesrv.NamesrvConfig;
 import io.argosy.raft.RaftConfig;
-import io.argosy.raft.node.FailureHook;
+import io.argosy.raft.node.FatalErrorHandler;
 import io.argosy.server.config.HostPort;
+import io.argosy.server.process.ComponentLifecycle;
 import io.argosy.server.process.ExitCode;
-import io.argosy.server.process.Lifecycle;
-import io.argosy.server.process.StartException;
+import io.argosy.server.process.ServerStartException;
 import io.argosy.wire.auth.ClusterSecret;
-import io.argosy.wire.tls.Encryption;
+import io.argosy.wire.tls.ServerTlsConfig;
 import io.argosy.wire.tls.TlsUse;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -54,23 +54,23 @@ public final class DevCluster implements AutoCloseable {
 
         BrokerConfig.Raft raft(int replicas) {
             return new BrokerConfig.Raft(
-                    this == TESTS ? RaftConfig.Timing.relaxed(replicas) : RaftConfig.Timing.DEFAULT,
+                    this == TESTS ? RaftConfig.ElectionTiming.relaxed(replicas) : RaftConfig.ElectionTiming.DEFAULT,
                     LIMITS,
-                    new RaftConfig.Storage(
-                            RaftConfig.Flush.FSYNC, segmentBytes, RaftConfig.Storage.DEFAULT.maxBytes()));
+                    new RaftConfig.StorageConfig(
+                            RaftConfig.FlushMode.FSYNC, segmentBytes, RaftConfig.StorageConfig.DEFAULT.maxBytes()));
         }
     }
 
-    private static final RaftConfig.Limits LIMITS = new RaftConfig.Limits(
-            RaftConfig.Limits.DEFAULT.batchBytesMax(),
-            RaftConfig.Limits.DEFAULT.windowBytes(),
+    private static final RaftConfig.ReplicationLimits LIMITS = new RaftConfig.ReplicationLimits(
+            RaftConfig.ReplicationLimits.DEFAULT.batchBytesMax(),
+            RaftConfig.ReplicationLimits.DEFAULT.windowBytes(),
             64L << 20,
             16L << 20,
-            RaftConfig.Limits.DEFAULT.readerThreads(),
-            RaftConfig.Limits.DEFAULT.catchupBytesPerSecond());
+            RaftConfig.ReplicationLimits.DEFAULT.readerThreads(),
+            RaftConfig.ReplicationLimits.DEFAULT.catchupBytesPerSecond());
 
     /** Requires TLS between servers, which is safe because all of them run this version. */
-    private static final Encryption ENCRYPTION = new Encryption(Optional.empty(), TlsUse.REQUIRED);
+    private static final ServerTlsConfig ENCRYPTION = new ServerTlsConfig(Optional.empty(), TlsUse.REQUIRED);
 
     /**
      * The hosts for the client, admin and metrics ports. Replicas always communicate over loopback.
@@ -106,21 +106,21 @@ public final class DevCluster implements AutoCloseable {
     private final Path secretFile;
     private final DevPorts ports;
     private final Hosts hosts;
-    private final Lifecycle lifecycle;
+    private final ComponentLifecycle lifecycle;
     /** The broker groups in order; group 1 has index 0. */
-    private final List<Replicas> groups = new ArrayList<>();
+    private final List<EmbeddedBrokerGroup> groups = new ArrayList<>();
 
-    private final Replicas replicas;
+    private final EmbeddedBrokerGroup replicas;
 
     /**
      * Starts all servers, and bootstraps the broker groups if the directory is new. Returns before a leader is elected.
      * A replica failure halts the process, because a degraded cluster would hide the fault.
      *
-     * @throws StartException if the cluster cannot start; no server is left running
+     * @throws ServerStartException if the cluster cannot start; no server is left running
      */
     public static DevCluster start(Path folder, DevPorts ports, Hosts hosts) {
-        return Lifecycle.start(
-                lifecycle -> new DevCluster(folder, ports, hosts, Purpose.DEVELOPMENT, FailureHook.HALT, lifecycle));
+        return ComponentLifecycle.start(lifecycle ->
+                new DevCluster(folder, ports, hosts, Purpose.DEVELOPMENT, FatalErrorHandler.HALT, lifecycle));
     }
 
     /**
@@ -130,22 +130,22 @@ public final class DevCluster implements AutoCloseable {
      * @param folder a new data directory
      * @param chosen selects the ports to use, given a block of free ports
      * @param failure called when a replica fails fatally
-     * @throws StartException if the cluster cannot start; no server is left running
+     * @throws ServerStartException if the cluster cannot start; no server is left running
      */
-    public static DevCluster startOnFreePorts(Path folder, UnaryOperator<DevPorts> chosen, FailureHook failure) {
+    public static DevCluster startOnFreePorts(Path folder, UnaryOperator<DevPorts> chosen, FatalErrorHandler failure) {
         return startOnFreePorts(folder, chosen, Hosts.LOOPBACK, failure);
     }
 
-    /** Like {@link #startOnFreePorts(Path, UnaryOperator, FailureHook)}, on the given hosts. */
+    /** Like {@link #startOnFreePorts(Path, UnaryOperator, FatalErrorHandler)}, on the given hosts. */
     public static DevCluster startOnFreePorts(
-            Path folder, UnaryOperator<DevPorts> chosen, Hosts hosts, FailureHook failure) {
+            Path folder, UnaryOperator<DevPorts> chosen, Hosts hosts, FatalErrorHandler failure) {
         for (int attempt = 1; ; attempt++) {
             try {
-                return Lifecycle.start(lifecycle -> {
+                return ComponentLifecycle.start(lifecycle -> {
                     DevPorts free = lifecycle.add("ports", PortClaim.take(1)).ports();
                     return new DevCluster(folder, chosen.apply(free), hosts, Purpose.TESTS, failure, lifecycle);
                 });
-            } catch (StartException e) {
+            } catch (ServerStartException e) {
                 if (e.exitCode() != ExitCode.CANNOT_LISTEN || attempt == PORT_ATTEMPTS) {
                     throw e;
                 }
@@ -154,7 +154,12 @@ public final class DevCluster implements AutoCloseable {
     }
 
     private DevCluster(
-            Path folder, DevPorts ports, Hosts hosts, Purpose purpose, FailureHook failure, Lifecycle lifecycle) {
+            Path folder,
+            DevPorts ports,
+            Hosts hosts,
+            Purpose purpose,
+            FatalErrorHandler failure,
+            ComponentLifecycle lifecycle) {
         this.secretFile = secret(folder);
         this.ports = ports;
         this.hosts = hosts;
@@ -170,7 +175,7 @@ public final class DevCluster implements AutoCloseable {
                         defaults.scanInterval(),
                         defaults.expiry(),
                         ENCRYPTION,
-                        defaults.classicClients())));
+                        defaults.remotingClients())));
         for (int group = 1; group <= ports.groups(); group++) {
             groups.add(begin(group, group == 1 ? folder : folder.resolve(name(group)), namesrv, purpose, failure));
         }
@@ -206,7 +211,8 @@ public final class DevCluster implements AutoCloseable {
                 .toList();
     }
 
-    private Replicas begin(int group, Path folder, Namesrv namesrv, Purpose purpose, FailureHook failure) {
+    private EmbeddedBrokerGroup begin(
+            int group, Path folder, Namesrv namesrv, Purpose purpose, FatalErrorHandler failure) {
         DevPorts own = ports.ofGroup(group);
         SortedMap<Integer, ReplicaAddresses> advertised = new TreeMap<>();
         own.addresses()
@@ -233,8 +239,8 @@ public final class DevCluster implements AutoCloseable {
                             hosts.listen(addresses.client()), addresses.peer(), hosts.listen(addresses.admin()), ops));
             configs.add(config);
         });
-        Replicas started =
-                lifecycle.add("replicas", new Replicas(configs, new HostPort(hosts.here(), ports.namesrv()), failure));
+        EmbeddedBrokerGroup started = lifecycle.add(
+                "replicas", new EmbeddedBrokerGroup(configs, new HostPort(hosts.here(), ports.namesrv()), failure));
         started.begin();
         return started;
     }
@@ -247,13 +253,13 @@ public final class DevCluster implements AutoCloseable {
                 ClusterSecret.writeNew(file, new SecureRandom());
             }
         } catch (IOException e) {
-            throw StartException.cannotWrite(folder, e);
+            throw ServerStartException.cannotWrite(folder, e);
         }
         return file;
     }
 
     /** Returns the replicas of the first broker group, to kill or restart them or to advance their clock. */
-    public Replicas replicas() {
+    public EmbeddedBrokerGroup replicas() {
         return replicas;
     }
 
@@ -263,7 +269,7 @@ public final class DevCluster implements AutoCloseable {
      * @throws IllegalStateException if a broker group is not ready within two minutes
      */
     public DevCluster awaitReady() {
-        groups.forEach(Replicas::awaitReady);
+        groups.forEach(EmbeddedBrokerGroup::awaitReady);
         return this;
     }
 

@@ -2,7 +2,7 @@ package io.argosy.embedded;
 
 import io.argosy.broker.ReplicaAddresses;
 import io.argosy.server.config.HostPort;
-import io.argosy.server.process.StartException;
+import io.argosy.server.process.ServerStartException;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -63,7 +63,7 @@ public record DevPorts(int namesrv, List<Integer> replicas, int groups) {
     /**
      * Returns a block of ports for the given number of broker groups that is currently free and unclaimed.
      *
-     * @throws StartException if there is no such block
+     * @throws ServerStartException if there is no such block
      */
     public static DevPorts free(int groups) {
         try (PortClaim claim = PortClaim.take(groups)) {

@@ -1,7 +1,7 @@
 package io.argosy.embedded;
 
 import io.argosy.server.process.ExitCode;
-import io.argosy.server.process.StartException;
+import io.argosy.server.process.ServerStartException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -22,10 +22,10 @@ public final class PortClaim implements AutoCloseable {
     private static final int BLOCK = 50;
 
     /** The offset of the marker port, between the ports of the name server and those of the first replica. */
-    private static final int SIGN = 9;
+    private static final int MARKER_OFFSET = 9;
 
     private final DevPorts ports;
-    private final List<ServerSocket> signs = new ArrayList<>();
+    private final List<ServerSocket> markers = new ArrayList<>();
 
     private PortClaim(DevPorts ports) {
         this.ports = ports;
@@ -34,26 +34,26 @@ public final class PortClaim implements AutoCloseable {
     /**
      * Claims free ports for the given number of broker groups. More than two groups take several adjacent blocks.
      *
-     * @throws StartException if there is no free block
+     * @throws ServerStartException if there is no free block
      */
     public static PortClaim take(int groups) {
         for (int base = SEARCH_FROM; base < SEARCH_TO; base += BLOCK) {
             PortClaim claim = new PortClaim(DevPorts.from(base).withGroups(groups));
             // Bind the markers first: probing a port can prevent another claim's restarting replica from binding it.
-            if (claim.bindSigns() && claim.ports.areFree()) {
+            if (claim.bindMarkers() && claim.ports.areFree()) {
                 return claim;
             }
             claim.close();
         }
-        throw new StartException(
+        throw new ServerStartException(
                 ExitCode.CANNOT_LISTEN,
                 "no block of ports from " + SEARCH_FROM + " to " + SEARCH_TO + " is free: free one");
     }
 
-    private boolean bindSigns() {
+    private boolean bindMarkers() {
         try {
             for (int block = ports.namesrv(); block <= ports.last(); block += BLOCK) {
-                signs.add(new ServerSocket(block + SIGN, 1, InetAddress.getLoopbackAddress()));
+                markers.add(new ServerSocket(block + MARKER_OFFSET, 1, InetAddress.getLoopbackAddress()));
             }
             return true;
         } catch (IOException taken) {
@@ -68,7 +68,7 @@ public final class PortClaim implements AutoCloseable {
     @Override
     public void close() {
         try {
-            for (ServerSocket sign : signs) {
+            for (ServerSocket sign : markers) {
                 sign.close();
             }
         } catch (IOException e) {

@@ -3,7 +3,7 @@ package io.argosy.embedded;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.argosy.broker.BrokerConfig;
-import io.argosy.broker.leader.access.SettingsTables;
+import io.argosy.broker.leader.access.ClusterSettingsConverter;
 import io.argosy.broker.state.command.SettingsVersion;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminGrpc;
@@ -12,7 +12,7 @@ import io.argosy.proto.v1.ClusterSettings;
 import io.argosy.proto.v1.ReplaceSettingsRequest;
 import io.argosy.proto.v1.SettingsTable;
 import io.argosy.proto.v1.User;
-import io.argosy.wire.access.SecretKeeper;
+import io.argosy.wire.access.UserSecretCipher;
 import io.argosy.wire.auth.ClusterSecret;
 import io.argosy.wire.auth.PeerProver;
 import io.grpc.ManagedChannel;
@@ -26,10 +26,10 @@ import java.util.concurrent.TimeUnit;
 /** The first user of a new cluster, with all permissions, which the admin API needs. Access control stays disabled. */
 public record Superuser(String name, String secret) {
 
-    private static final int ANSWER_BYTES_MAX = 1 << 20;
+    private static final int RESPONSE_BYTES_MAX = 1 << 20;
 
     /** The transient errors that a leader election causes. */
-    private static final Set<AdminCode> PASSING =
+    private static final Set<AdminCode> TRANSIENT =
             Set.of(AdminCode.ADMIN_CODE_NO_LEADER, AdminCode.ADMIN_CODE_UNKNOWN_OUTCOME);
 
     /**
@@ -37,30 +37,31 @@ public record Superuser(String name, String secret) {
      *
      * @param replicas the replicas of a ready cluster that has no users yet
      */
-    public static Superuser create(String name, Replicas replicas) {
+    public static Superuser create(String name, EmbeddedBrokerGroup replicas) {
         Superuser user = new Superuser(name, UUID.randomUUID().toString());
         BrokerConfig leader = replicas.config(replicas.leader());
         SecureRandom random = new SecureRandom();
         ClusterSecret secret = secret(leader);
-        SecretKeeper keeper = SecretKeeper.fresh(random);
+        UserSecretCipher keeper = UserSecretCipher.fresh(random);
         ClusterSettings settings = ClusterSettings.newBuilder()
-                .addAllLockedKeys(keeper.lockedWith(secret, random))
+                .addAllLockedKeys(keeper.wrappedWith(secret, random))
                 .addUsers(User.newBuilder()
                         .setName(name)
                         .setSuperuser(true)
-                        .addSecrets(keeper.seal(user.secret.getBytes(UTF_8), random)))
+                        .addSecrets(keeper.encrypt(user.secret.getBytes(UTF_8), random)))
                 .build();
         ReplaceSettingsRequest first = ReplaceSettingsRequest.newBuilder()
                 .setChanged(0)
                 .setTable(SettingsTable.newBuilder()
-                        .setStamp(SettingsTables.told(new SettingsVersion(UUID.randomUUID(), 1, leader.group(), 1)))
+                        .setStamp(ClusterSettingsConverter.toProto(
+                                new SettingsVersion(UUID.randomUUID(), 1, leader.group(), 1)))
                         .setContent(settings.toByteString()))
                 .build();
-        PeerProver prover = new PeerProver(secret, "admin", random, Patience.MAX);
-        ManagedChannel channel = prover.connect(leader.listen().admin().resolve(), ANSWER_BYTES_MAX);
+        PeerProver prover = new PeerProver(secret, "admin", random, ConditionPoller.MAX);
+        ManagedChannel channel = prover.connect(leader.listen().admin().resolve(), RESPONSE_BYTES_MAX);
         try {
             prover.prove(channel).join();
-            Patience.until("user " + name + " to be created", () -> isStored(first, channel));
+            ConditionPoller.until("user " + name + " to be created", () -> isStored(first, channel));
         } finally {
             channel.shutdownNow();
         }
@@ -71,10 +72,10 @@ public record Superuser(String name, String secret) {
     /** Sends the settings. A retry may be answered as outdated, which also means success, since nobody else writes. */
     private static boolean isStored(ReplaceSettingsRequest request, ManagedChannel channel) {
         AdminStatus status = AdminGrpc.newBlockingStub(channel)
-                .withDeadlineAfter(Patience.MAX.toMillis(), TimeUnit.MILLISECONDS)
+                .withDeadlineAfter(ConditionPoller.MAX.toMillis(), TimeUnit.MILLISECONDS)
                 .replaceSettings(request)
                 .getStatus();
-        if (status.getCode() != AdminCode.ADMIN_CODE_OK && !PASSING.contains(status.getCode())) {
+        if (status.getCode() != AdminCode.ADMIN_CODE_OK && !TRANSIENT.contains(status.getCode())) {
             throw new IllegalStateException("the first user was rejected: " + status.getMessage());
         }
         return status.getCode() == AdminCode.ADMIN_CODE_OK;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.argosy.embedded.DevCluster.Hosts;
 import io.argosy.raft.RaftNode.BootstrapException;
-import io.argosy.server.process.StartException;
+import io.argosy.server.process.ServerStartException;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -24,15 +24,15 @@ final class DevClusterCreationTest {
         Queue<CompletableFuture<UUID>> answers =
                 new ArrayDeque<>(List.of(LATE, LATE, CompletableFuture.completedFuture(new UUID(1, 2))));
 
-        Birth.create(answers::remove, Duration.ofMinutes(1));
+        EmbeddedGroupBootstrap.create(answers::remove, Duration.ofMinutes(1));
 
         assertThat(answers).isEmpty();
     }
 
     @Test
     void whatKeepsTheGroupFromBeingCreatedIsSaidWithoutNamesOfClasses() {
-        assertThatThrownBy(() -> Birth.create(() -> LATE, Duration.ZERO))
-                .isInstanceOf(StartException.class)
+        assertThatThrownBy(() -> EmbeddedGroupBootstrap.create(() -> LATE, Duration.ZERO))
+                .isInstanceOf(ServerStartException.class)
                 .hasMessage("the broker group could not be created: replica 2 at 127.0.0.1:10922 did not answer");
     }
 

@@ -3,11 +3,11 @@ package io.argosy.examples;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.cli.ArgosyMain;
-import io.argosy.cli.connection.CalledCommand;
-import io.argosy.cli.servers.ServerCommand;
+import io.argosy.cli.connection.ResolvedSubcommand;
+import io.argosy.cli.servers.RunServerCommand;
 import io.argosy.embedded.DevCluster;
 import io.argosy.embedded.DevPorts;
-import io.argosy.raft.node.FailureHook;
+import io.argosy.raft.node.FatalErrorHandler;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Path;
@@ -29,7 +29,7 @@ public final class ExamplesCluster implements AutoCloseable {
 
     /** Returns once the cluster has a leader and can do all that this version can. */
     public static ExamplesCluster start(Path folder) {
-        return new ExamplesCluster(DevCluster.startOnFreePorts(folder, DevPorts::alone, FailureHook.HALT)
+        return new ExamplesCluster(DevCluster.startOnFreePorts(folder, DevPorts::alone, FatalErrorHandler.HALT)
                 .awaitReady());
     }
 
@@ -51,7 +51,7 @@ public final class ExamplesCluster implements AutoCloseable {
 
     /** Runs a command as if the user had exported what {@code argosy dev} prints. */
     public Outcome run(List<String> words) {
-        CalledCommand called = CalledCommand.of(COMMANDS, words);
+        ResolvedSubcommand called = ResolvedSubcommand.of(COMMANDS, words);
         List<String> where = List.of("--endpoints=" + endpoints(), "--secret-file=" + cluster.secretFile());
         StringWriter out = new StringWriter();
         StringWriter err = new StringWriter();
@@ -67,7 +67,7 @@ public final class ExamplesCluster implements AutoCloseable {
     public static Optional<String> missing(List<String> words) {
         CommandLine command = COMMANDS;
         for (String word : words) {
-            boolean isServer = command.getCommandSpec().userObject() instanceof ServerCommand;
+            boolean isServer = command.getCommandSpec().userObject() instanceof RunServerCommand;
             if (isServer || !command.getCommandSpec().unmatchedArgsBindings().isEmpty()) {
                 return Optional.empty(); // A program of its own reads the rest.
             }

@@ -2,23 +2,23 @@ package io.argosy.namesrv;
 
 import io.argosy.namesrv.registration.RegistrationService;
 import io.argosy.namesrv.registration.RoutesService;
-import io.argosy.namesrv.route.RegisteredRoutes;
 import io.argosy.namesrv.route.RouteTable;
-import io.argosy.namesrv.rpc.NameServerPlane;
+import io.argosy.namesrv.route.RouteTableSource;
+import io.argosy.namesrv.rpc.NameServerClientListener;
 import io.argosy.server.config.HostPort;
 import io.argosy.server.listener.ClientLimits;
-import io.argosy.server.listener.ServerTls;
-import io.argosy.server.ops.OpsServer;
-import io.argosy.server.ops.Readiness;
+import io.argosy.server.listener.ClientPortTls;
+import io.argosy.server.ops.MetricsAndHealthServer;
+import io.argosy.server.ops.ReadinessChecks;
 import io.argosy.server.ops.ServerMetrics;
-import io.argosy.server.process.Lifecycle;
+import io.argosy.server.process.ComponentLifecycle;
+import io.argosy.server.process.ServerStartException;
 import io.argosy.server.process.ServerVersion;
-import io.argosy.server.process.StartException;
 import io.argosy.wire.auth.ClusterSecret;
 import io.argosy.wire.auth.PeerAuthenticator;
 import io.argosy.wire.auth.PeerCredentials;
 import io.argosy.wire.grpc.DaemonThreads;
-import io.argosy.wire.grpc.OrderlyStop;
+import io.argosy.wire.grpc.GracefulGrpcShutdown;
 import io.argosy.wire.grpc.PeerEndpoints;
 import io.grpc.Server;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
@@ -47,16 +47,17 @@ public final class Namesrv implements AutoCloseable {
     /** Estimated heap bytes per client connection. Connections account for most of a name server's heap. */
     private static final int CONNECTION_BYTES = 12 << 10;
 
-    private static final long LOOK_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private static final Duration GRACE = Duration.ofSeconds(2);
 
-    private final Lifecycle lifecycle;
+    private final ComponentLifecycle lifecycle;
     private final HostPort clientAddress;
     private final HostPort registrationAddress;
     private final HostPort opsAddress;
 
-    private Namesrv(Lifecycle lifecycle, HostPort clientAddress, HostPort registrationAddress, HostPort opsAddress) {
+    private Namesrv(
+            ComponentLifecycle lifecycle, HostPort clientAddress, HostPort registrationAddress, HostPort opsAddress) {
         this.lifecycle = lifecycle;
         this.clientAddress = clientAddress;
         this.registrationAddress = registrationAddress;
@@ -66,17 +67,18 @@ public final class Namesrv implements AutoCloseable {
     /**
      * Starts a name server.
      *
-     * @throws StartException if the secret cannot be read or a port cannot be bound; nothing is left running
+     * @throws ServerStartException if the secret cannot be read or a port cannot be bound; nothing is left running
      */
     public static Namesrv start(NamesrvConfig config) {
-        return Lifecycle.start(lifecycle -> start(config, lifecycle));
+        return ComponentLifecycle.start(lifecycle -> start(config, lifecycle));
     }
 
-    private static Namesrv start(NamesrvConfig config, Lifecycle lifecycle) {
+    private static Namesrv start(NamesrvConfig config, ComponentLifecycle lifecycle) {
         LongSupplier nanoClock = System::nanoTime;
         ServerMetrics metrics = lifecycle.add("metrics", new ServerMetrics("namesrv", ServerVersion.current()));
-        Readiness readiness = new Readiness();
-        OpsServer ops = lifecycle.add("ops", OpsServer.start(config.ops(), metrics, readiness));
+        ReadinessChecks readiness = new ReadinessChecks();
+        MetricsAndHealthServer ops =
+                lifecycle.add("ops", MetricsAndHealthServer.start(config.ops(), metrics, readiness));
         // Port 0 selects a free port, so no broker can have registered here before this start.
         OptionalLong startNanos =
                 config.registration().port() == 0 ? OptionalLong.empty() : OptionalLong.of(nanoClock.getAsLong());
@@ -89,16 +91,16 @@ public final class Namesrv implements AutoCloseable {
         ClientLimits limits = ClientLimits.ofProcess(CONNECTION_BYTES);
         limits.describeTo(metrics::gauge);
         InstantSource clock = InstantSource.system();
-        Files files = Files.read(config, clock);
-        ServerTls tls = files.tls;
+        SecurityFiles files = SecurityFiles.read(config, clock);
+        ClientPortTls tls = files.tls;
         tls.describeTo(metrics::gauge, clock);
         files.credentials.describeTo(metrics::gauge);
         Runnable looks = () -> {
-            limits.look();
-            tls.look();
-            files.credentials.look();
+            limits.enforce();
+            tls.reload();
+            files.credentials.reload();
         };
-        lookRegularly(config, table, looks, nanoClock, lifecycle);
+        scheduleChecks(config, table, looks, nanoClock, lifecycle);
         RegistrationService registrations =
                 new RegistrationService(table, nanoClock, () -> tls.describe(clock.instant()));
         Server registration = startRegistration(
@@ -107,7 +109,7 @@ public final class Namesrv implements AutoCloseable {
                 registrations,
                 table,
                 lifecycle);
-        NameServerPlane clients = startClientPlane(config, limits, tls, table, clock, nanoClock, lifecycle);
+        NameServerClientListener clients = startClientPlane(config, limits, tls, table, clock, nanoClock, lifecycle);
         lifecycle.onStop("readiness", () -> readiness.close("stopping"));
         readiness.open();
         Namesrv started = new Namesrv(
@@ -123,13 +125,17 @@ public final class Namesrv implements AutoCloseable {
         return started;
     }
 
-    private static void lookRegularly(
-            NamesrvConfig config, RouteTable table, Runnable looks, LongSupplier nanoClock, Lifecycle lifecycle) {
+    private static void scheduleChecks(
+            NamesrvConfig config,
+            RouteTable table,
+            Runnable looks,
+            LongSupplier nanoClock,
+            ComponentLifecycle lifecycle) {
         ScheduledExecutorService timer =
                 Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("housekeeping"));
         lifecycle.onStop("housekeeping", timer::shutdownNow);
         every(timer, config.scanInterval().toNanos(), () -> table.expire(nanoClock.getAsLong()));
-        every(timer, LOOK_NANOS, looks);
+        every(timer, CHECK_NANOS, looks);
     }
 
     private static void every(ScheduledExecutorService timer, long nanos, Runnable task) {
@@ -141,7 +147,7 @@ public final class Namesrv implements AutoCloseable {
             PeerAuthenticator authenticator,
             RegistrationService registrations,
             RouteTable table,
-            Lifecycle lifecycle) {
+            ComponentLifecycle lifecycle) {
         NettyServerBuilder builder =
                 PeerEndpoints.listener(config.registration().resolve(), REGISTRATION_BYTES_MAX);
         authenticator.guard(builder);
@@ -149,58 +155,58 @@ public final class Namesrv implements AutoCloseable {
         builder.addService(new RoutesService(table));
         try {
             Server server = builder.build().start();
-            lifecycle.onStop("registration", () -> OrderlyStop.stop(server, GRACE));
+            lifecycle.onStop("registration", () -> GracefulGrpcShutdown.stop(server, GRACE));
             return server;
         } catch (IOException e) {
-            throw StartException.cannotListen("registration", config.registration(), e);
+            throw ServerStartException.cannotListen("registration", config.registration(), e);
         }
     }
 
-    private static NameServerPlane startClientPlane(
+    private static NameServerClientListener startClientPlane(
             NamesrvConfig config,
             ClientLimits limits,
-            ServerTls tls,
+            ClientPortTls tls,
             RouteTable table,
             InstantSource clock,
             LongSupplier nanoClock,
-            Lifecycle lifecycle) {
+            ComponentLifecycle lifecycle) {
         try {
             return lifecycle.add(
                     "client",
-                    NameServerPlane.start(
+                    NameServerClientListener.start(
                             config.client().resolve(),
                             tls,
                             limits,
-                            new RegisteredRoutes(table),
+                            new RouteTableSource(table),
                             table::namespaces,
                             table::retries,
                             table::isAccessOn,
-                            config.classicClients(),
+                            config.remotingClients(),
                             clock,
                             nanoClock));
         } catch (IOException e) {
-            throw StartException.cannotListen("client", config.client(), e);
+            throw ServerStartException.cannotListen("client", config.client(), e);
         }
     }
 
     /** The credentials and TLS settings loaded from the files that the configuration names. */
-    record Files(SecureRandom random, PeerCredentials credentials, ServerTls tls) {
+    record SecurityFiles(SecureRandom random, PeerCredentials credentials, ClientPortTls tls) {
 
         /**
          * Loads the cluster secret, certificates and keys.
          *
-         * @throws StartException if one of the files is unreadable or invalid
+         * @throws ServerStartException if one of the files is unreadable or invalid
          */
-        static Files read(NamesrvConfig config, InstantSource clock) {
+        static SecurityFiles read(NamesrvConfig config, InstantSource clock) {
             SecureRandom random = new SecureRandom();
             PeerCredentials credentials = credentials(config, random);
             try {
-                return new Files(
+                return new SecurityFiles(
                         random,
                         credentials,
-                        ServerTls.of(config.tls(), credentials.tls(), "argosy-namesrv", clock.instant(), random));
+                        ClientPortTls.of(config.tls(), credentials.tls(), "argosy-namesrv", clock.instant(), random));
             } catch (IOException e) {
-                throw StartException.badFile("certificate and key for clients", e);
+                throw ServerStartException.badFile("certificate and key for clients", e);
             }
         }
 
@@ -210,7 +216,7 @@ public final class Namesrv implements AutoCloseable {
                 return PeerCredentials.of(
                         secret, config.tls().peerFiles(), config.tls().peers(), random);
             } catch (IOException | GeneralSecurityException e) {
-                throw StartException.badFile("certificate, key and authority for other servers", e);
+                throw ServerStartException.badFile("certificate, key and authority for other servers", e);
             }
         }
 
@@ -218,7 +224,7 @@ public final class Namesrv implements AutoCloseable {
             try {
                 return ClusterSecret.load(file);
             } catch (IOException | IllegalArgumentException e) {
-                throw StartException.badFile("the cluster secret", e);
+                throw ServerStartException.badFile("the cluster secret", e);
             }
         }
     }

@@ -1,8 +1,8 @@
 package io.argosy.namesrv;
 
-import io.argosy.server.config.SecretFile;
-import io.argosy.server.process.ServerProcess;
-import io.argosy.server.process.StartException;
+import io.argosy.server.config.SecretFileChecker;
+import io.argosy.server.process.ServerLauncher;
+import io.argosy.server.process.ServerStartException;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.time.InstantSource;
@@ -15,13 +15,13 @@ public final class NamesrvMain {
     private NamesrvMain() {}
 
     public static void main(String[] args) {
-        new ServerProcess("namesrv", NamesrvConfig.KEYS, config -> {
+        new ServerLauncher("namesrv", NamesrvConfig.KEYS, config -> {
                     NamesrvConfig bound = NamesrvConfig.of(config);
                     // Load the files here, so that --check rejects the same files as a real start.
-                    var unused = Namesrv.Files.read(bound, InstantSource.system());
+                    var unused = Namesrv.SecurityFiles.read(bound, InstantSource.system());
                     List<String> certificates = certificateWarnings(bound);
-                    SecretFile secret = new SecretFile(bound.secretFile(), System.getenv());
-                    return new ServerProcess.Starter() {
+                    SecretFileChecker secret = new SecretFileChecker(bound.secretFile(), System.getenv());
+                    return new ServerLauncher.Starter() {
                         @Override
                         public AutoCloseable start() {
                             return Namesrv.start(bound);
@@ -47,7 +47,7 @@ public final class NamesrvMain {
         try {
             return config.tls().warnings(List.of(), List.of());
         } catch (IOException | GeneralSecurityException e) {
-            throw StartException.badFile("certificates", e);
+            throw ServerStartException.badFile("certificates", e);
         }
     }
 }

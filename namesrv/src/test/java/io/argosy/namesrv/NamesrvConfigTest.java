@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.argosy.server.config.ConfigReference;
 import io.argosy.server.config.ConfigSources;
 import io.argosy.server.config.HostPort;
-import io.argosy.wire.tls.Encryption;
+import io.argosy.wire.tls.ServerTlsConfig;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -33,7 +33,7 @@ final class NamesrvConfigTest {
                         Path.of("cluster.secret"),
                         Duration.ofSeconds(10),
                         Duration.ofMinutes(2),
-                        Encryption.DEFAULT,
+                        ServerTlsConfig.DEFAULT,
                         true));
     }
 

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.argosy.server.process.ExitCode;
-import io.argosy.server.process.StartException;
-import io.argosy.wire.tls.Encryption;
+import io.argosy.server.process.ServerStartException;
 import io.argosy.wire.tls.PemFiles;
 import io.argosy.wire.tls.SelfSignedCertificate;
+import io.argosy.wire.tls.ServerTlsConfig;
 import io.argosy.wire.tls.TlsUse;
 import java.net.ConnectException;
 import java.net.URI;
@@ -62,7 +62,8 @@ final class NamesrvTest {
 
             assertThatThrownBy(() -> Namesrv.start(clash))
                     .isInstanceOfSatisfying(
-                            StartException.class, e -> assertThat(e.exitCode()).isEqualTo(ExitCode.CANNOT_LISTEN))
+                            ServerStartException.class,
+                            e -> assertThat(e.exitCode()).isEqualTo(ExitCode.CANNOT_LISTEN))
                     .hasMessageContaining("registration address " + first.registrationAddress());
         }
     }
@@ -114,8 +115,8 @@ final class NamesrvTest {
                 .hasMessageContaining("none");
     }
 
-    private static Encryption shown(Path certificate, Path key) {
-        return new Encryption(Optional.of(new PemFiles(certificate, key)), TlsUse.PREFERRED);
+    private static ServerTlsConfig shown(Path certificate, Path key) {
+        return new ServerTlsConfig(Optional.of(new PemFiles(certificate, key)), TlsUse.PREFERRED);
     }
 
     private Path pem(String type, byte[] content) throws Exception {

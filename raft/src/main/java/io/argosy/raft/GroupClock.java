@@ -40,7 +40,7 @@ public final class GroupClock implements InstantSource {
      * Delay before skew is logged. After a machine resumes from suspension, the peers' samples are stale for a second
      * and its clock only appears to be wrong.
      */
-    private static final long SAID_AFTER_NANOS = TimeUnit.SECONDS.toNanos(5);
+    private static final long LOG_DELAY_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     /**
      * The offset from the monotonic clock to the group's time.
@@ -49,9 +49,9 @@ public final class GroupClock implements InstantSource {
      * @param jumpedNanos when the local clock jumped, if the other replicas have not yet confirmed or overruled the
      *     jump
      */
-    private record Base(long offsetMillis, boolean others, OptionalLong jumpedNanos) {
-        static Base own(long offsetMillis) {
-            return new Base(offsetMillis, false, OptionalLong.empty());
+    private record ClockOffset(long offsetMillis, boolean others, OptionalLong jumpedNanos) {
+        static ClockOffset own(long offsetMillis) {
+            return new ClockOffset(offsetMillis, false, OptionalLong.empty());
         }
     }
 
@@ -62,7 +62,7 @@ public final class GroupClock implements InstantSource {
      *     it is behind
      * @param replicas the number of replicas compared, including this one
      */
-    public record Standing(long aheadMillis, int replicas) {
+    public record ClockSkew(long aheadMillis, int replicas) {
 
         public boolean isWrong() {
             return Math.abs(aheadMillis) > WRONG_MILLIS;
@@ -74,28 +74,28 @@ public final class GroupClock implements InstantSource {
         }
     }
 
-    private record Answer(long offsetMillis, long atNanos) {}
+    private record ClockSample(long offsetMillis, long atNanos) {}
 
     private final InstantSource own;
     private final LongSupplier nanoClock;
     /** Written only while holding the monitor. */
-    private volatile Base base;
+    private volatile ClockOffset base;
 
-    private volatile Standing standing = new Standing(0, 1);
+    private volatile ClockSkew skew = new ClockSkew(0, 1);
 
     private volatile boolean compared;
 
-    /** The total time added by {@link #pass}. Written only while holding the monitor. */
+    /** The total time added by {@link #advance}. Written only while holding the monitor. */
     private volatile long passedMillis;
 
     // Guarded by this.
-    private final Map<ReplicaId, Answer> answers = new HashMap<>();
+    private final Map<ReplicaId, ClockSample> samples = new HashMap<>();
     /** The offset from the monotonic clock that {@link #remember} supplied at {@link #rememberedNanos}. */
     private OptionalLong rememberedOffset = OptionalLong.empty();
 
     private long rememberedNanos;
     private OptionalLong wrongSinceNanos = OptionalLong.empty();
-    private boolean said;
+    private boolean skewLogged;
 
     /**
      * Creates a clock that initially follows the local time.
@@ -106,7 +106,7 @@ public final class GroupClock implements InstantSource {
     public GroupClock(InstantSource own, LongSupplier nanoClock) {
         this.own = own;
         this.nanoClock = nanoClock;
-        this.base = Base.own(ownOffset(nanoClock.getAsLong()));
+        this.base = ClockOffset.own(ownOffset(nanoClock.getAsLong()));
     }
 
     private static long steadyMillis(long nanos) {
@@ -131,13 +131,13 @@ public final class GroupClock implements InstantSource {
      * Advances the group's time, for application tests. Must be called with the same value on every replica. Clock
      * comparisons exclude this offset, so no clock appears wrong in between.
      */
-    public synchronized void pass(Duration time) {
+    public synchronized void advance(Duration time) {
         passedMillis = Math.addExact(passedMillis, time.toMillis());
     }
 
     private long agreedMillis() {
         while (true) {
-            Base now = base;
+            ClockOffset now = base;
             long told = own.millis();
             long nanos = nanoClock.getAsLong();
             long expected = steadyMillis(nanos) + now.offsetMillis;
@@ -148,15 +148,15 @@ public final class GroupClock implements InstantSource {
             if (off <= DRIFT_MILLIS && now.jumpedNanos.isEmpty()) {
                 return told;
             }
-            Base next;
+            ClockOffset next;
             if (off <= JUMP_MILLIS) {
-                next = Base.own(told - steadyMillis(nanos));
+                next = ClockOffset.own(told - steadyMillis(nanos));
             } else if (now.jumpedNanos.isEmpty()) {
-                next = new Base(now.offsetMillis, false, OptionalLong.of(nanos));
+                next = new ClockOffset(now.offsetMillis, false, OptionalLong.of(nanos));
             } else if (nanos - now.jumpedNanos.getAsLong() < HOLDS_NANOS) {
                 return expected;
             } else {
-                next = Base.own(told - steadyMillis(nanos));
+                next = ClockOffset.own(told - steadyMillis(nanos));
                 log.warn(
                         "this machine's clock was changed, the replica uses the new time changedMillis={}",
                         told - expected);
@@ -166,7 +166,7 @@ public final class GroupClock implements InstantSource {
     }
 
     /** Replaces the offset unless another thread has already changed it. */
-    private synchronized void replace(Base known, Base next) {
+    private synchronized void replace(ClockOffset known, ClockOffset next) {
         if (base.equals(known)) {
             base = next;
         }
@@ -177,14 +177,14 @@ public final class GroupClock implements InstantSource {
         return own.millis();
     }
 
-    /** Returns the skew of the local clock, as of the last {@link #look}. */
-    public Standing standing() {
-        return standing;
+    /** Returns the skew of the local clock, as of the last {@link #compare}. */
+    public ClockSkew skew() {
+        return skew;
     }
 
     /** Returns whether the local clock is known to be wrong, in which case another replica should be the leader. */
     public boolean isWrong() {
-        Standing now = standing;
+        ClockSkew now = skew;
         return now.isWrong() && now.isDecided();
     }
 
@@ -204,31 +204,31 @@ public final class GroupClock implements InstantSource {
      *
      * @param theirMillis the wall-clock time that the replica reported
      */
-    public synchronized void answered(ReplicaId replica, long theirMillis, long askedNanos, long answeredNanos) {
+    public synchronized void recordSample(ReplicaId replica, long theirMillis, long askedNanos, long answeredNanos) {
         if (answeredNanos - askedNanos <= ANSWER_NANOS_MAX) {
             long readNanos = askedNanos + (answeredNanos - askedNanos) / 2;
-            answers.put(replica, new Answer(theirMillis - steadyMillis(readNanos), answeredNanos));
-            look();
+            samples.put(replica, new ClockSample(theirMillis - steadyMillis(readNanos), answeredNanos));
+            compare();
         }
     }
 
     /** Compares the clocks. Must be called every second, so that samples of unresponsive replicas expire. */
-    public synchronized void look() {
+    public synchronized void compare() {
         long nanos = nanoClock.getAsLong();
-        answers.values().removeIf(answer -> nanos - answer.atNanos > FRESH_NANOS);
-        Base now = base;
+        samples.values().removeIf(answer -> nanos - answer.atNanos > FRESH_NANOS);
+        ClockOffset now = base;
         long ownOffset = ownOffset(nanos);
         long[] offsets = LongStream.concat(
-                        LongStream.of(ownOffset), answers.values().stream().mapToLong(Answer::offsetMillis))
+                        LongStream.of(ownOffset), samples.values().stream().mapToLong(ClockSample::offsetMillis))
                 .sorted()
                 .toArray();
         if (offsets.length == 1) {
             long ahead = now.others ? ownOffset - now.offsetMillis : 0;
-            standing = new Standing(ahead, 1);
+            skew = new ClockSkew(ahead, 1);
             if (now.others && Math.abs(ahead) <= WRONG_MILLIS / 2) {
-                base = Base.own(ownOffset);
+                base = ClockOffset.own(ownOffset);
             }
-            say(nanos);
+            logSkew(nanos);
             return;
         }
         compared = true;
@@ -240,36 +240,36 @@ public final class GroupClock implements InstantSource {
         long high = offsets[offsets.length / 2];
         long most = Math.abs(low - soFar) <= Math.abs(high - soFar) ? low : high;
         long farther = Math.abs(ownOffset - low) > Math.abs(ownOffset - high) ? low : high;
-        standing = new Standing(ownOffset - farther, offsets.length);
+        skew = new ClockSkew(ownOffset - farther, offsets.length);
         long off = Math.abs(ownOffset - most);
         // Hysteresis: a skew close to the threshold must not switch the time source on every comparison.
         if (off > (now.others ? WRONG_MILLIS / 2 : WRONG_MILLIS)) {
-            base = new Base(most, true, OptionalLong.empty());
+            base = new ClockOffset(most, true, OptionalLong.empty());
         } else if (now.others || off <= JUMP_MILLIS) {
-            base = Base.own(ownOffset);
+            base = ClockOffset.own(ownOffset);
         }
-        say(nanos);
+        logSkew(nanos);
     }
 
-    private void say(long nanos) {
-        if (!standing.isWrong()) {
-            if (said) {
+    private void logSkew(long nanos) {
+        if (!skew.isWrong()) {
+            if (skewLogged) {
                 log.info("this machine's clock agrees with those of the other replicas again");
             }
             wrongSinceNanos = OptionalLong.empty();
-            said = false;
+            skewLogged = false;
         } else if (wrongSinceNanos.isEmpty()) {
             wrongSinceNanos = OptionalLong.of(nanos);
-        } else if (!said && nanos - wrongSinceNanos.getAsLong() >= SAID_AFTER_NANOS) {
-            said = true;
+        } else if (!skewLogged && nanos - wrongSinceNanos.getAsLong() >= LOG_DELAY_NANOS) {
+            skewLogged = true;
             log.warn(
                     "{}: correct the clock and enable time synchronization aheadMillis={} replicas={}",
-                    standing.isDecided()
+                    skew.isDecided()
                             ? "this machine's clock is wrong, so the time of the other replicas is used"
                             : "this machine's clock differs from that of the only reachable replica, so one of the two"
                                     + " is wrong",
-                    standing.aheadMillis,
-                    standing.replicas);
+                    skew.aheadMillis,
+                    skew.replicas);
         }
     }
 }

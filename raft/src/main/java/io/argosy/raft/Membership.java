@@ -22,7 +22,11 @@ import java.util.UUID;
  * @param flush the flush mode of all replicas, which defines when an entry counts as durable (D3)
  */
 public record Membership(
-        UUID groupUuid, List<Member> voters, List<Member> learners, List<ReplicaId> retired, RaftConfig.Flush flush) {
+        UUID groupUuid,
+        List<RaftMember> voters,
+        List<RaftMember> learners,
+        List<ReplicaId> retired,
+        RaftConfig.FlushMode flush) {
 
     /** Maximum encoded size. The membership must fit into a segment header. */
     public static final int ENCODED_BYTES_MAX = 3_584;
@@ -36,16 +40,17 @@ public record Membership(
     private static final int MEMBER_BYTES = 2 + 16 + 1 + 2 + 2;
 
     public Membership {
-        voters = voters.stream().sorted(Comparator.comparing(Member::id)).toList();
-        learners = learners.stream().sorted(Comparator.comparing(Member::id)).toList();
+        voters = voters.stream().sorted(Comparator.comparing(RaftMember::id)).toList();
+        learners =
+                learners.stream().sorted(Comparator.comparing(RaftMember::id)).toList();
         retired = retired.stream().sorted().distinct().toList();
         if (voters.isEmpty()) {
             throw new IllegalArgumentException("a group needs at least one voter");
         }
         Set<ReplicaId> ids = new HashSet<>(retired);
         int sizeBytes = FIXED_BYTES;
-        for (List<Member> members : List.of(voters, learners)) {
-            for (Member member : members) {
+        for (List<RaftMember> members : List.of(voters, learners)) {
+            for (RaftMember member : members) {
                 if (!ids.add(member.id())) {
                     throw new IllegalArgumentException("replica id " + member.id() + " twice in voters " + voters
                             + ", learners " + learners + ", retired " + retired);
@@ -60,50 +65,50 @@ public record Membership(
     }
 
     /** Creates the initial membership of a new group. */
-    public Membership(UUID groupUuid, List<Member> voters) {
+    public Membership(UUID groupUuid, List<RaftMember> voters) {
         this(groupUuid, voters, List.of(), List.of());
     }
 
     /** Creates a membership with synchronous flush. */
-    public Membership(UUID groupUuid, List<Member> voters, List<Member> learners, List<ReplicaId> retired) {
-        this(groupUuid, voters, learners, retired, RaftConfig.Flush.FSYNC);
+    public Membership(UUID groupUuid, List<RaftMember> voters, List<RaftMember> learners, List<ReplicaId> retired) {
+        this(groupUuid, voters, learners, retired, RaftConfig.FlushMode.FSYNC);
     }
 
-    public Membership withFlush(RaftConfig.Flush newFlush) {
+    public Membership withFlush(RaftConfig.FlushMode newFlush) {
         return new Membership(groupUuid, voters, learners, retired, newFlush);
     }
 
     public boolean isAsync() {
-        return flush == RaftConfig.Flush.ASYNC;
+        return flush == RaftConfig.FlushMode.ASYNC;
     }
 
     public int majority() {
         return voters.size() / 2 + 1;
     }
 
-    public Optional<Member> voter(ReplicaId id) {
+    public Optional<RaftMember> voter(ReplicaId id) {
         return find(voters, id);
     }
 
-    public Optional<Member> learner(ReplicaId id) {
+    public Optional<RaftMember> learner(ReplicaId id) {
         return find(learners, id);
     }
 
     /** Returns the voter or learner with this ID. */
-    public Optional<Member> member(ReplicaId id) {
+    public Optional<RaftMember> member(ReplicaId id) {
         return voter(id).or(() -> learner(id));
     }
 
     /** Returns all voters and learners, sorted by ID. */
-    public List<Member> members() {
-        List<Member> members = new ArrayList<>(voters);
+    public List<RaftMember> members() {
+        List<RaftMember> members = new ArrayList<>(voters);
         members.addAll(learners);
-        members.sort(Comparator.comparing(Member::id));
+        members.sort(Comparator.comparing(RaftMember::id));
         return members;
     }
 
     /** Returns whether the replica ID belongs to a different store. */
-    public boolean givesToAnother(ReplicaId id, UUID storeUuid) {
+    public boolean hasOtherStore(ReplicaId id, UUID storeUuid) {
         return member(id).filter(m -> !m.isStore(storeUuid)).isPresent();
     }
 
@@ -111,15 +116,15 @@ public record Membership(
         return retired.contains(id);
     }
 
-    public Membership withLearner(Member learner) {
-        List<Member> more = new ArrayList<>(learners);
+    public Membership withLearner(RaftMember learner) {
+        List<RaftMember> more = new ArrayList<>(learners);
         more.add(learner);
         return new Membership(groupUuid, voters, more, retired, flush);
     }
 
     /** Returns a copy in which the learner is a voter. */
     public Membership withPromoted(ReplicaId id) {
-        List<Member> more = new ArrayList<>(voters);
+        List<RaftMember> more = new ArrayList<>(voters);
         more.add(learner(id).orElseThrow());
         return new Membership(groupUuid, more, without(learners, id), retired, flush);
     }
@@ -144,11 +149,11 @@ public record Membership(
                 flush);
     }
 
-    private static Optional<Member> find(List<Member> members, ReplicaId id) {
+    private static Optional<RaftMember> find(List<RaftMember> members, ReplicaId id) {
         return members.stream().filter(m -> m.id().equals(id)).findFirst();
     }
 
-    private static List<Member> without(List<Member> members, ReplicaId id) {
+    private static List<RaftMember> without(List<RaftMember> members, ReplicaId id) {
         return members.stream().filter(m -> !m.id().equals(id)).toList();
     }
 
@@ -171,7 +176,7 @@ public record Membership(
         return ByteBuffer.allocate(out.position()).put(out.flip()).flip().asReadOnlyBuffer();
     }
 
-    private static void encode(Member member, ByteBuffer out) {
+    private static void encode(RaftMember member, ByteBuffer out) {
         byte[] peerAddress = utf8(member.peerAddress());
         byte[] services = utf8(member.services());
         out.putShort((short) member.id().value())
@@ -203,8 +208,8 @@ public record Membership(
                     BitSet.valueOf(bits).stream().mapToObj(ReplicaId::new).toList();
             int voterCount = in.getShort();
             int learnerCount = in.getShort();
-            List<Member> voters = decodeMembers(in, voterCount);
-            List<Member> learners = decodeMembers(in, learnerCount);
+            List<RaftMember> voters = decodeMembers(in, voterCount);
+            List<RaftMember> learners = decodeMembers(in, learnerCount);
             if (in.hasRemaining()) {
                 throw new IllegalArgumentException(in.remaining() + " bytes after a membership");
             }
@@ -213,19 +218,19 @@ public record Membership(
                     voters,
                     learners,
                     retired,
-                    version == VERSION_ASYNC ? RaftConfig.Flush.ASYNC : RaftConfig.Flush.FSYNC);
+                    version == VERSION_ASYNC ? RaftConfig.FlushMode.ASYNC : RaftConfig.FlushMode.FSYNC);
         } catch (BufferUnderflowException e) {
             throw new IllegalArgumentException("truncated membership record: " + source, e);
         }
     }
 
-    private static List<Member> decodeMembers(ByteBuffer in, int count) {
-        List<Member> members = new ArrayList<>();
+    private static List<RaftMember> decodeMembers(ByteBuffer in, int count) {
+        List<RaftMember> members = new ArrayList<>();
         for (int i = 0; i < count; i++) {
             ReplicaId id = new ReplicaId(in.getShort());
             UUID store = new UUID(in.getLong(), in.getLong());
             int priority = in.get() & 0xff;
-            members.add(new Member(id, store, decodeText(in), decodeText(in), priority));
+            members.add(new RaftMember(id, store, decodeText(in), decodeText(in), priority));
         }
         return members;
     }

@@ -26,9 +26,9 @@ public record RaftConfig(
         Map<ReplicaId, InetSocketAddress> peers,
         InetSocketAddress listen,
         Path dataFolder,
-        Timing timing,
-        Limits limits,
-        Storage storage) {
+        ElectionTiming timing,
+        ReplicationLimits limits,
+        StorageConfig storage) {
 
     public RaftConfig {
         // Sorted by ID, because a simulated run must not depend on hash order.
@@ -48,8 +48,8 @@ public record RaftConfig(
      *     value below JVM and disk pauses causes needless elections
      * @param electionMax the maximum election timeout; 600 ms by default
      */
-    public record Timing(Duration tick, Duration heartbeat, Duration electionMin, Duration electionMax) {
-        public static final Timing DEFAULT = new Timing(
+    public record ElectionTiming(Duration tick, Duration heartbeat, Duration electionMin, Duration electionMax) {
+        public static final ElectionTiming DEFAULT = new ElectionTiming(
                 Duration.ofMillis(10), Duration.ofMillis(50), Duration.ofMillis(300), Duration.ofMillis(600));
 
         /**
@@ -57,13 +57,14 @@ public record RaftConfig(
          * second. The longest timeout is below the 2.5 s for which brokers hold a request during an election. A single
          * replica cannot lose its role, so it keeps the default timing and starts sooner.
          */
-        public static Timing relaxed(int replicas) {
+        public static ElectionTiming relaxed(int replicas) {
             return replicas == 1
                     ? DEFAULT
-                    : new Timing(DEFAULT.tick, DEFAULT.heartbeat, Duration.ofMillis(1500), Duration.ofMillis(2000));
+                    : new ElectionTiming(
+                            DEFAULT.tick, DEFAULT.heartbeat, Duration.ofMillis(1500), Duration.ofMillis(2000));
         }
 
-        public Timing {
+        public ElectionTiming {
             if (tick.isNegative() || tick.isZero() || heartbeat.compareTo(tick) < 0) {
                 throw new IllegalArgumentException(
                         "tick " + tick + " must be positive and at most heartbeat " + heartbeat);
@@ -87,14 +88,15 @@ public record RaftConfig(
      * @param catchupBytesPerSecond the rate at which this replica fetches snapshots and missing log entries from its
      *     peers; 100 MiB by default. A high rate slows down sends, and with a low rate the replica may never catch up
      */
-    public record Limits(
+    public record ReplicationLimits(
             int batchBytesMax,
             int windowBytes,
             long uncommittedBytesMax,
             long tailCacheBytes,
             int readerThreads,
             long catchupBytesPerSecond) {
-        public static final Limits DEFAULT = new Limits(1 << 20, 8 << 20, 256L << 20, 32L << 20, 2, 100L << 20);
+        public static final ReplicationLimits DEFAULT =
+                new ReplicationLimits(1 << 20, 8 << 20, 256L << 20, 32L << 20, 2, 100L << 20);
     }
 
     /**
@@ -106,11 +108,11 @@ public record RaftConfig(
      *     except for a reserve of at most 64 MiB
      * @param scrub the settings of the background checksum verification
      */
-    public record Storage(Flush flush, long segmentBytes, long maxBytes, Scrub scrub) {
-        public static final Storage DEFAULT = new Storage(Flush.FSYNC, 1L << 30, 0);
+    public record StorageConfig(FlushMode flush, long segmentBytes, long maxBytes, ScrubConfig scrub) {
+        public static final StorageConfig DEFAULT = new StorageConfig(FlushMode.FSYNC, 1L << 30, 0);
 
-        public Storage(Flush flush, long segmentBytes, long maxBytes) {
-            this(flush, segmentBytes, maxBytes, Scrub.DEFAULT);
+        public StorageConfig(FlushMode flush, long segmentBytes, long maxBytes) {
+            this(flush, segmentBytes, maxBytes, ScrubConfig.DEFAULT);
         }
     }
 
@@ -123,13 +125,13 @@ public record RaftConfig(
      *     first pass after startup uses this rate, and later passes are as slow as the interval allows. A high rate
      *     slows down sends, and with a low rate a pass over a large log takes longer than the interval
      */
-    public record Scrub(Duration interval, long bytesPerSecond) {
-        public static final Scrub DEFAULT = new Scrub(Duration.ofDays(7), 16L << 20);
+    public record ScrubConfig(Duration interval, long bytesPerSecond) {
+        public static final ScrubConfig DEFAULT = new ScrubConfig(Duration.ofDays(7), 16L << 20);
 
         /** Scrubs only when an operator requests it. */
-        public static final Scrub NEVER = new Scrub(Duration.ZERO, DEFAULT.bytesPerSecond());
+        public static final ScrubConfig NEVER = new ScrubConfig(Duration.ZERO, DEFAULT.bytesPerSecond());
 
-        public Scrub {
+        public ScrubConfig {
             if (interval.isNegative() || bytesPerSecond < 1) {
                 throw new IllegalArgumentException(
                         "scrub interval " + interval + " and rate " + bytesPerSecond + " must not be negative");
@@ -138,7 +140,7 @@ public record RaftConfig(
     }
 
     /** The flush mode, which defines when an entry counts as durable on a replica. */
-    public enum Flush {
+    public enum FlushMode {
         /** An entry is durable after fsync, so it survives a simultaneous power loss on all replicas. */
         FSYNC,
         /**

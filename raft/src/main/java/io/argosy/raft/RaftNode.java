@@ -15,8 +15,8 @@ public interface RaftNode extends AutoCloseable {
      * has returned for the entry's batch, or, on rejection, on any thread and possibly before this method returns.
      * Callers must not hold a lock that a listener takes, because the calling thread may run the replica's event loop.
      *
-     * @param payload at most {@link Entry#PAYLOAD_BYTES_MAX} bytes, which must not change afterwards
-     * @param payloadCrc the {@link Entry#crcOf(ByteBuffer)} of the payload
+     * @param payload at most {@link LogEntry#PAYLOAD_BYTES_MAX} bytes, which must not change afterwards
+     * @param payloadCrc the {@link LogEntry#crcOf(ByteBuffer)} of the payload
      */
     void propose(ByteBuffer payload, int payloadCrc, Consumer<ProposeResult> listener);
 
@@ -47,10 +47,10 @@ public interface RaftNode extends AutoCloseable {
      */
     void scrub(long bytesPerSecond);
 
-    ScrubStatus scrubbed();
+    ScrubStatus scrubStatus();
 
     /** Returns the administrative operations: membership changes and leadership transfer. */
-    Operations operations();
+    AdminOperations operations();
 
     /** Returns the reader of committed entries, for delivery, replay and tools. */
     LogReader log();
@@ -62,7 +62,7 @@ public interface RaftNode extends AutoCloseable {
      * Reports whether the application rejects new commands for lack of space. The group treats this as a full disk, and
      * transfers leadership to a replica with free space if there is one (R35).
      */
-    void refusesWrites(boolean refuses);
+    void setRejectsWrites(boolean refuses);
 
     /**
      * Stops the replica and all its threads. A leader first transfers leadership to an eligible replica, or otherwise
@@ -71,36 +71,36 @@ public interface RaftNode extends AutoCloseable {
     @Override
     void close();
 
-    /** Administrative operations, which only the leader performs. {@link Forbidden} describes a rejection. */
-    interface Operations {
+    /** Administrative operations, which only the leader performs. {@link ChangeRejection} describes a rejection. */
+    interface AdminOperations {
 
         /**
          * Joins the empty store at the address to the group, then adds it as a learner. Safe to retry.
          *
          * @param peerAddress the host:port; an address for this ID in the local configuration takes precedence (D5)
-         * @param services see {@link Member#services()}
+         * @param services see {@link RaftMember#services()}
          */
-        CompletableFuture<OperatorResult> addLearner(ReplicaId id, String peerAddress, String services);
+        CompletableFuture<RaftAdminResult> addLearner(ReplicaId id, String peerAddress, String services);
 
-        CompletableFuture<OperatorResult> promote(ReplicaId id);
+        CompletableFuture<RaftAdminResult> promote(ReplicaId id);
 
         /** Removes a member. A leader may remove itself, and transfers leadership once the removal is committed. */
-        CompletableFuture<OperatorResult> remove(ReplicaId id);
+        CompletableFuture<RaftAdminResult> remove(ReplicaId id);
 
         /** Validates a {@link #remove} without changing anything (dry run). */
-        CompletableFuture<OperatorResult> judgeRemoval(ReplicaId id);
+        CompletableFuture<RaftAdminResult> checkRemoval(ReplicaId id);
 
-        CompletableFuture<OperatorResult> prioritise(ReplicaId id, int priority);
+        CompletableFuture<RaftAdminResult> setPriority(ReplicaId id, int priority);
 
         /** Changes the flush mode of all replicas (D3). */
-        CompletableFuture<OperatorResult> changeFlush(RaftConfig.Flush flush);
+        CompletableFuture<RaftAdminResult> changeFlush(RaftConfig.FlushMode flush);
 
         /**
          * Transfers leadership to another voter.
          *
          * @param to the target, or empty to select the best voter
          */
-        CompletableFuture<OperatorResult> transferLeadership(Optional<ReplicaId> to);
+        CompletableFuture<RaftAdminResult> transferLeadership(Optional<ReplicaId> to);
     }
 
     /** Reads log entries from the tail cache, or from the disk if they are not cached. */
@@ -112,22 +112,22 @@ public interface RaftNode extends AutoCloseable {
          * Returns the index at which the oldest {@code bytes} of the log end. A trim up to that index frees that much
          * space, to within one segment. May be called from any thread and does no disk I/O.
          */
-        long indexBehind(long bytes);
+        long indexAfterBytes(long bytes);
 
         /** Returns the entry if it is in the tail cache. May be called from any thread and does no disk I/O. */
-        Optional<Entry> cached(long index);
+        Optional<LogEntry> cached(long index);
 
         /**
          * Reads at least one entry and up to {@code bytesMax} bytes on the bounded reader pool. Entries read from the
-         * disk share a buffer that may be much larger than they are, so use {@link Entry#owned} to retain one.
+         * disk share a buffer that may be much larger than they are, so use {@link LogEntry#owned} to retain one.
          *
-         * @return a future that fails with {@link DamagedEntryException} if the first entry is corrupt on this disk,
+         * @return a future that fails with {@link CorruptEntryException} if the first entry is corrupt on this disk,
          *     and with {@link TrimmedException} if it was trimmed
          */
-        CompletableFuture<List<Entry>> read(long fromIndex, int bytesMax);
+        CompletableFuture<List<LogEntry>> read(long fromIndex, int bytesMax);
 
         /** Like {@link #read}, but blocks the calling thread on disk I/O. Only for startup, the applier and tools. */
-        List<Entry> readBlocking(long fromIndex, int bytesMax);
+        List<LogEntry> readBlocking(long fromIndex, int bytesMax);
 
         /**
          * Reads non-contiguous entries directly from the disk with a few large reads, blocking the calling thread.
@@ -137,10 +137,10 @@ public interface RaftNode extends AutoCloseable {
          * @param room the buffer to read into. The returned payloads are views of it and are valid until it is reused
          * @return as many of the first requested entries as fit into the buffer, and at least one; an entry larger than
          *     the buffer gets its own
-         * @throws DamagedEntryException if the first entry is corrupt on this disk
+         * @throws CorruptEntryException if the first entry is corrupt on this disk
          * @throws TrimmedException if the first entry was trimmed
          */
-        default List<Entry> readBlocking(long[] indexes, int from, int to, ByteBuffer room) {
+        default List<LogEntry> readBlocking(long[] indexes, int from, int to, ByteBuffer room) {
             return readBlocking(indexes[from], 1).subList(0, 1);
         }
     }
@@ -164,10 +164,10 @@ public interface RaftNode extends AutoCloseable {
     }
 
     /** The entry fails its checksum on this replica. Other replicas may have an intact copy. */
-    final class DamagedEntryException extends RuntimeException {
+    final class CorruptEntryException extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
-        public DamagedEntryException(String message) {
+        public CorruptEntryException(String message) {
             super(message);
         }
     }

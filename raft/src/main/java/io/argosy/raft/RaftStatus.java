@@ -24,7 +24,7 @@ public record RaftStatus(
         Optional<UUID> groupUuid,
         Optional<Membership> membership,
         boolean stranger,
-        Role role,
+        RaftRole role,
         long term,
         Optional<ReplicaId> leader,
         Optional<ReplicaId> handingOverTo,
@@ -36,11 +36,11 @@ public record RaftStatus(
         long logBytes,
         long spareBytes,
         List<PeerStatus> peers,
-        List<Damage> damage,
+        List<CorruptRange> damage,
         boolean diskSlow,
         boolean diskFull,
         boolean hollow,
-        Optional<Catchup> catchup,
+        Optional<CatchUpProgress> catchup,
         Optional<String> failure) {
 
     public RaftStatus {
@@ -49,7 +49,7 @@ public record RaftStatus(
     }
 
     public boolean leading() {
-        return role == Role.LEADER;
+        return role == RaftRole.LEADER;
     }
 
     /**
@@ -71,7 +71,7 @@ public record RaftStatus(
             long inflightBytes,
             String state,
             boolean reachable,
-            Standing standing,
+            MemberRole standing,
             long appliedIndex,
             boolean caughtUp,
             boolean diskSlow,
@@ -81,7 +81,7 @@ public record RaftStatus(
             boolean answered) {
 
         /** The peer's role in the membership. */
-        public enum Standing {
+        public enum MemberRole {
             VOTER,
             LEARNER,
             /** The peer was removed, and the leader still replicates to it so that it learns of its removal. */
@@ -95,8 +95,8 @@ public record RaftStatus(
      * @param what a description for operators: snapshot, older log or damaged entries
      * @param totalBytes the total size, or 0 if it is unknown
      */
-    public record Catchup(String what, ReplicaId from, long doneBytes, long totalBytes) {}
+    public record CatchUpProgress(String what, ReplicaId from, long doneBytes, long totalBytes) {}
 
     /** A range of entries that fail their checksums on this replica's disk. They are never served. */
-    public record Damage(String file, long fromIndex, long toIndex, String detail) {}
+    public record CorruptRange(String file, long fromIndex, long toIndex, String detail) {}
 }

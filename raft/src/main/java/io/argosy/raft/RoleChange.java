@@ -8,4 +8,4 @@ import java.util.Optional;
  * @param term the term in which the change happened
  * @param leader the leader, if this replica knows it
  */
-public record RoleChange(Role role, long term, Optional<ReplicaId> leader) {}
+public record RoleChange(RaftRole role, long term, Optional<ReplicaId> leader) {}

@@ -20,25 +20,25 @@ public interface StateMachine {
      * Applies a batch of consecutive committed entries that starts at {@code lastApplied + 1}. On return, the results
      * of the proposals are decided and the state is visible to readers.
      *
-     * @throws NoRoomException if the state cannot be written now; the same batch is retried before any other
+     * @throws NoSpaceException if the state cannot be written now; the same batch is retried before any other
      * @throws RuntimeException on any other failure, which stops the replica (R42)
      */
-    void apply(List<Entry> entries);
+    void apply(List<LogEntry> entries);
 
     /**
      * Returns false while the state's disk is full. The replica then accepts no new entries, and transfers leadership
      * if it can (R35). May be called from any thread.
      */
-    default boolean hasRoom() {
+    default boolean hasSpace() {
         return true;
     }
 
     /**
      * Returns whether this command is needed to trim the log. If the disk has space, such a command may exceed
-     * {@link RaftConfig.Storage#maxBytes} by up to two segments plus one maximum-size entry. May be called from any
+     * {@link RaftConfig.StorageConfig#maxBytes} by up to two segments plus one maximum-size entry. May be called from any
      * thread.
      */
-    default boolean makesRoom(ByteBuffer payload) {
+    default boolean freesSpace(ByteBuffer payload) {
         return false;
     }
 
@@ -95,10 +95,10 @@ public interface StateMachine {
     default void roleChanged(RoleChange change) {}
 
     /** The state's disk is full. No data is lost, and the same call succeeds once there is free space. */
-    final class NoRoomException extends RuntimeException {
+    final class NoSpaceException extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
-        public NoRoomException(String message) {
+        public NoSpaceException(String message) {
             super(message);
         }
     }

@@ -35,26 +35,26 @@ class GroupClockTest {
         for (long left = millis; left > 0; left -= 1_000) {
             now += Math.min(left, 1_000);
             nanos += TimeUnit.MILLISECONDS.toNanos(Math.min(left, 1_000));
-            clock.look();
+            clock.compare();
             ask();
         }
     }
 
     private void ask() {
-        others.forEach((id, ahead) -> clock.answered(new ReplicaId(id), now + ahead, nanos, nanos));
+        others.forEach((id, ahead) -> clock.recordSample(new ReplicaId(id), now + ahead, nanos, nanos));
     }
 
     @Test
     void timeThatPassesCountsAtOnceAndNoClockSeemsWrong() {
         others.putAll(Map.of(2, 0L, 3, 0L));
 
-        clock.pass(Duration.ofMillis(DAY));
+        clock.advance(Duration.ofMillis(DAY));
         assertThat(clock.millis()).isEqualTo(now + DAY);
         pass(40_000);
 
         assertThat(clock.millis()).isEqualTo(now + DAY);
         assertThat(clock.ownMillis()).isEqualTo(now);
-        assertThat(clock.standing().isWrong()).isFalse();
+        assertThat(clock.skew().isWrong()).isFalse();
     }
 
     @Test
@@ -102,7 +102,7 @@ class GroupClockTest {
                 pass(60_000);
             }
             assertThat(clock.isWrong()).isTrue();
-            assertThat(clock.standing().aheadMillis()).isBetween(ahead - 20, ahead);
+            assertThat(clock.skew().aheadMillis()).isBetween(ahead - 20, ahead);
             ownAhead = 0;
             pass(1_000);
             assertThat(clock.millis()).isEqualTo(now);
@@ -115,7 +115,7 @@ class GroupClockTest {
         others.putAll(Map.of(2, DAY, 3, -3L));
         pass(120_000);
         assertThat(clock.millis()).isEqualTo(now);
-        assertThat(clock.standing().isWrong()).isFalse();
+        assertThat(clock.skew().isWrong()).isFalse();
     }
 
     /** The machine was off, and its clock ran down; the first answers come before it can lead. */
@@ -142,19 +142,19 @@ class GroupClockTest {
         others.remove(3);
         pass(120_000);
         assertThat(clock.millis()).isEqualTo(now);
-        assertThat(clock.standing()).isEqualTo(new GroupClock.Standing(DAY, 2));
+        assertThat(clock.skew()).isEqualTo(new GroupClock.ClockSkew(DAY, 2));
         assertThat(clock.isWrong()).isFalse();
 
         ownAhead = 0;
         others.put(2, DAY);
         pass(120_000);
         assertThat(clock.millis()).isEqualTo(now);
-        assertThat(clock.standing()).isEqualTo(new GroupClock.Standing(-DAY, 2));
+        assertThat(clock.skew()).isEqualTo(new GroupClock.ClockSkew(-DAY, 2));
 
         others.clear();
         pass(120_000);
         assertThat(clock.millis()).isEqualTo(now);
-        assertThat(clock.standing().isWrong()).isFalse();
+        assertThat(clock.skew().isWrong()).isFalse();
     }
 
     /** The log remembers when the group was last at work. */
@@ -167,7 +167,7 @@ class GroupClockTest {
             others.put(2, 0L);
             pass(60_000);
             assertThat(clock.millis()).isEqualTo(now);
-            assertThat(clock.standing().isWrong()).isTrue();
+            assertThat(clock.skew().isWrong()).isTrue();
         }
     }
 
@@ -194,8 +194,8 @@ class GroupClockTest {
 
     @Test
     void whatTookLongSaysNothing() {
-        clock.answered(new ReplicaId(2), now + DAY, nanos, nanos + TimeUnit.SECONDS.toNanos(2));
-        assertThat(clock.standing()).isEqualTo(new GroupClock.Standing(0, 1));
+        clock.recordSample(new ReplicaId(2), now + DAY, nanos, nanos + TimeUnit.SECONDS.toNanos(2));
+        assertThat(clock.skew()).isEqualTo(new GroupClock.ClockSkew(0, 1));
     }
 
     @Test

@@ -25,8 +25,8 @@ import org.springframework.core.env.Environment;
 public final class ArgosyAutoConfiguration {
 
     @Bean
-    static TlsSwitch argosyTlsSwitch() {
-        return new TlsSwitch();
+    static TlsFlagBindAdvisor argosyTlsSwitch() {
+        return new TlsFlagBindAdvisor();
     }
 
     @Bean
@@ -74,15 +74,15 @@ public final class ArgosyAutoConfiguration {
     }
 
     @Bean
-    CheckerBean argosyCheckerBean(ConfigurableListableBeanFactory beans) {
-        return new CheckerBean(beans);
+    LazyTransactionChecker argosyCheckerBean(ConfigurableListableBeanFactory beans) {
+        return new LazyTransactionChecker(beans);
     }
 
     /** Creates the producer eagerly, so that it answers status checks for transactions from before a restart. */
     @Bean
     @Lazy(false)
     @ConditionalOnMissingBean
-    Producer argosyProducer(ArgosyClient client, ArgosyProperties properties, CheckerBean checker) {
+    Producer argosyProducer(ArgosyClient client, ArgosyProperties properties, LazyTransactionChecker checker) {
         ArgosyProperties.Producer wanted = properties.producer();
         Producer.Builder producer = client.producer()
                 .linger(wanted.linger())
@@ -105,7 +105,7 @@ public final class ArgosyAutoConfiguration {
             Environment environment,
             ArgosyClient client,
             ArgosyProperties properties) {
-        return new ArgosyListeners(new ListenerSearch(beans, environment, client, properties.listener()));
+        return new ArgosyListeners(new ListenerMethodScanner(beans, environment, client, properties.listener()));
     }
 
     /** Declares the client's metrics, which Spring Boot binds to its meter registries. */

@@ -20,7 +20,7 @@ public final class ArgosyListeners implements SmartLifecycle, SmartInitializingS
     /** The lifecycle phase. Listeners start after, and stop before, the web servers and executors that they may use. */
     private static final int PHASE = Integer.MAX_VALUE - 100;
 
-    private final ListenerSearch search;
+    private final ListenerMethodScanner search;
 
     // Guarded by this object.
     private List<PushConsumer.Builder> found = List.of();
@@ -30,7 +30,7 @@ public final class ArgosyListeners implements SmartLifecycle, SmartInitializingS
     /** Completes when the most recently started consumers are closed. */
     private CompletableFuture<Void> ended = CompletableFuture.completedFuture(null);
 
-    ArgosyListeners(ListenerSearch search) {
+    ArgosyListeners(ListenerMethodScanner search) {
         this.search = search;
     }
 

@@ -111,7 +111,7 @@ final class WrongListenersTest {
                 ArgosyClient client = ArgosyClient.builder()
                         .endpoints("127.0.0.1:" + silent.getLocalPort())
                         .build()) {
-            return new ListenerSearch(
+            return new ListenerMethodScanner(
                             beans, new StandardEnvironment(), client, new ArgosyProperties.Listener(true, 1, true))
                     .consumers();
         }

@@ -5,10 +5,10 @@ import io.argosy.client.ArgosyClient;
 import io.argosy.client.TopicOptions;
 import io.argosy.embedded.DevCluster;
 import io.argosy.embedded.DevPorts;
+import io.argosy.embedded.EmbeddedBrokerGroup;
 import io.argosy.embedded.PortClaim;
-import io.argosy.embedded.Replicas;
 import io.argosy.embedded.Superuser;
-import io.argosy.server.process.StartException;
+import io.argosy.server.process.ServerStartException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -43,7 +43,7 @@ public final class ArgosyCluster implements AutoCloseable {
     private final CompletableFuture<Throwable> failure;
 
     private final Thread atExit = new Thread(this::end, "argosy-test-exit");
-    private volatile boolean failureTold;
+    private volatile boolean failureReported;
     private boolean ended;
 
     private ArgosyCluster(Path folder, DevCluster servers, CompletableFuture<Throwable> failure) {
@@ -68,12 +68,12 @@ public final class ArgosyCluster implements AutoCloseable {
     }
 
     private static ArgosyCluster start(UnaryOperator<DevPorts> ports) {
-        Path folder = newFolder();
+        Path folder = newDirectory();
         try {
             return start(folder, ports);
         } catch (RuntimeException | Error e) {
             delete(folder);
-            if (e instanceof StartException) {
+            if (e instanceof ServerStartException) {
                 throw new IllegalStateException("the cluster cannot start: " + e.getMessage(), e);
             }
             throw e;
@@ -117,7 +117,7 @@ public final class ArgosyCluster implements AutoCloseable {
      */
     public List<String> bodies(String topic) {
         try (ArgosyClient client = newClient()) {
-            return Bodies.of(topic, client);
+            return TopicBodyReader.of(topic, client);
         }
     }
 
@@ -180,7 +180,7 @@ public final class ArgosyCluster implements AutoCloseable {
     public void start(int id) {
         try {
             replicas().start(id);
-        } catch (StartException e) {
+        } catch (ServerStartException e) {
             throw new IllegalStateException("replica " + id + " cannot start: " + e.getMessage(), e);
         }
     }
@@ -197,7 +197,7 @@ public final class ArgosyCluster implements AutoCloseable {
         replicas().pass(time);
     }
 
-    Replicas replicas() {
+    EmbeddedBrokerGroup replicas() {
         requireNoFailure();
         return servers.replicas();
     }
@@ -207,8 +207,8 @@ public final class ArgosyCluster implements AutoCloseable {
     }
 
     /** Returns whether a failure, a clock change or a killed replica makes the cluster unfit for another test class. */
-    boolean isUsed() {
-        Replicas replicas = servers.replicas();
+    boolean isDirty() {
+        EmbeddedBrokerGroup replicas = servers.replicas();
         return failure.isDone()
                 || !replicas.passed().isZero()
                 || !replicas.dead().isEmpty();
@@ -216,14 +216,14 @@ public final class ArgosyCluster implements AutoCloseable {
 
     void requireNoFailure() {
         if (failure.isDone()) {
-            failureTold = true;
+            failureReported = true;
             throw new AssertionError("a server of the cluster failed: " + failure.join(), failure.join());
         }
     }
 
     /** Reports a server failure that has not been reported yet, such as one after the last test. */
-    void tellFailureOnce() {
-        if (!failureTold) {
+    void reportFailureOnce() {
+        if (!failureReported) {
             requireNoFailure();
         }
     }
@@ -235,7 +235,7 @@ public final class ArgosyCluster implements AutoCloseable {
      */
     @Override
     public void close() {
-        boolean untold = failure.isDone() && !failureTold;
+        boolean untold = failure.isDone() && !failureReported;
         end();
         try {
             Runtime.getRuntime().removeShutdownHook(atExit);
@@ -255,7 +255,7 @@ public final class ArgosyCluster implements AutoCloseable {
         }
     }
 
-    private static Path newFolder() {
+    private static Path newDirectory() {
         try {
             return Files.createTempDirectory("argosy-test-");
         } catch (IOException e) {

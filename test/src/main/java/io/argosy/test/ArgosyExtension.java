@@ -93,7 +93,8 @@ final class ArgosyExtension
         }
         return parameter.getDeclaringExecutable() instanceof Constructor
                 ? clientOfConstructor(cluster, context)
-                : kept(context, ArgosyClient.class, () -> cluster.client().build(), ArgosyClient::close);
+                : getOrCreate(
+                        context, ArgosyClient.class, () -> cluster.client().build(), ArgosyClient::close);
     }
 
     private static ArgosyClient clientOfConstructor(ArgosyCluster cluster, ExtensionContext context) {
@@ -104,7 +105,7 @@ final class ArgosyExtension
         ArgosyClient client = cluster.client().build();
         CONSTRUCTING.set(client);
         // If the constructor fails there is no instance to destroy. Closing a client twice is harmless.
-        context.getStore(NAMESPACE).put(client, new Kept(client, client::close));
+        context.getStore(NAMESPACE).put(client, new CloseableValue(client, client::close));
         return client;
     }
 
@@ -116,13 +117,14 @@ final class ArgosyExtension
     @Override
     public void afterAll(ExtensionContext context) {
         // This method is also called if the cluster could not start.
-        find(owner(context), ArgosyCluster.class).ifPresent(ArgosyCluster::tellFailureOnce);
+        find(owner(context), ArgosyCluster.class).ifPresent(ArgosyCluster::reportFailureOnce);
     }
 
     private static ArgosyCluster cluster(ExtensionContext context) {
         ExtensionContext owner = owner(context);
-        Clusters clusters = kept(context.getRoot(), Clusters.class, Clusters::new, Clusters::close);
-        return kept(owner, ArgosyCluster.class, () -> clusters.take(wantsItsOwn(owner)), clusters::giveBack);
+        TestClusterPool clusters =
+                getOrCreate(context.getRoot(), TestClusterPool.class, TestClusterPool::new, TestClusterPool::close);
+        return getOrCreate(owner, ArgosyCluster.class, () -> clusters.take(wantsItsOwn(owner)), clusters::giveBack);
     }
 
     /**
@@ -152,19 +154,19 @@ final class ArgosyExtension
     }
 
     /** Returns the context's value of the type, creating it on first use. The value is closed with the context. */
-    private static <T> T kept(ExtensionContext context, Class<T> type, Supplier<T> make, Consumer<T> end) {
+    private static <T> T getOrCreate(ExtensionContext context, Class<T> type, Supplier<T> make, Consumer<T> end) {
         // JUnit 5 and 6 have different names for the store's compute-if-absent method.
         synchronized (context) {
             return find(context, type).orElseGet(() -> {
                 T made = make.get();
-                context.getStore(NAMESPACE).put(key(context, type), new Kept(made, () -> end.accept(made)));
+                context.getStore(NAMESPACE).put(key(context, type), new CloseableValue(made, () -> end.accept(made)));
                 return made;
             });
         }
     }
 
     private static <T> Optional<T> find(ExtensionContext context, Class<T> type) {
-        return Optional.ofNullable(context.getStore(NAMESPACE).get(key(context, type), Kept.class))
+        return Optional.ofNullable(context.getStore(NAMESPACE).get(key(context, type), CloseableValue.class))
                 .map(kept -> type.cast(kept.value));
     }
 
@@ -175,7 +177,8 @@ final class ArgosyExtension
 
     /** A stored value with its cleanup. JUnit up to 5.12 closes the first interface, and later versions the second. */
     @SuppressWarnings("deprecation")
-    private record Kept(Object value, Runnable end) implements ExtensionContext.Store.CloseableResource, AutoCloseable {
+    private record CloseableValue(Object value, Runnable end)
+            implements ExtensionContext.Store.CloseableResource, AutoCloseable {
         @Override
         public void close() {
             end.run();

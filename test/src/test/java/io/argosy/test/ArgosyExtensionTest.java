@@ -11,8 +11,8 @@ import io.argosy.client.ConsumeResult;
 import io.argosy.client.Message;
 import io.argosy.client.Producer;
 import io.argosy.client.PushConsumer;
+import io.argosy.embedded.EmbeddedBrokerGroup;
 import io.argosy.embedded.PortClaim;
-import io.argosy.embedded.Replicas;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -60,7 +60,7 @@ final class ArgosyExtensionTest {
     @TestInstance(TestInstance.Lifecycle.PER_CLASS)
     static final class LeavesItClean {
         /** When Spring would start its context. */
-        private final String endpoints = String.valueOf(System.getProperty(Clusters.ENDPOINTS));
+        private final String endpoints = String.valueOf(System.getProperty(TestClusterPool.ENDPOINTS));
 
         @Test
         void leavesAProducerOpen(ArgosyCluster cluster, ArgosyClient client) {
@@ -114,7 +114,7 @@ final class ArgosyExtensionTest {
         @Test
         void findsItsEndpoints(ArgosyCluster cluster) {
             CLUSTERS.put("own", cluster);
-            assertThat(System.getProperty(Clusters.ENDPOINTS)).isEqualTo(cluster.endpoints());
+            assertThat(System.getProperty(TestClusterPool.ENDPOINTS)).isEqualTo(cluster.endpoints());
         }
     }
 
@@ -151,7 +151,7 @@ final class ArgosyExtensionTest {
     @Test
     void classesShareAClusterUntilOneUsesItUpAndAServerThatFailsFailsTheTest() {
         Set<Thread> before = Thread.getAllStackTraces().keySet();
-        String endpointsBefore = System.getProperty(Clusters.ENDPOINTS);
+        String endpointsBefore = System.getProperty(TestClusterPool.ENDPOINTS);
 
         TestExecutionSummary summary = run(
                 LeavesItClean.class, GetsItsClientInTheConstructor.class, LetsTimePass.class, MeetsABrokenServer.class);
@@ -165,7 +165,7 @@ final class ArgosyExtensionTest {
                 .isSameAs(CLUSTERS.get("nested"))
                 .isSameAs(CLUSTERS.get("passing"))
                 .isNotSameAs(CLUSTERS.get("broken"));
-        assertThat(System.getProperty(Clusters.ENDPOINTS)).isEqualTo(endpointsBefore);
+        assertThat(System.getProperty(TestClusterPool.ENDPOINTS)).isEqualTo(endpointsBefore);
         assertNothingIsLeft(before);
     }
 
@@ -247,12 +247,12 @@ final class ArgosyExtensionTest {
         Arrays.fill(unknown, (byte) 0x7f);
         CRC32C crc = new CRC32C();
         crc.update(unknown);
-        Replicas replicas = cluster.replicas();
+        EmbeddedBrokerGroup replicas = cluster.replicas();
         // A leader that is deposed drops it, and one that has broken is refused.
         await().atMost(Duration.ofMinutes(1))
                 .ignoreException(IllegalStateException.class)
                 .until(() -> {
-                    if (cluster.isUsed()) {
+                    if (cluster.isDirty()) {
                         return true;
                     }
                     replicas.broker(replicas.leader())

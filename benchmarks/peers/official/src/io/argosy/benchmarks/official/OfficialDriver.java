@@ -1,7 +1,7 @@
 package io.argosy.benchmarks.official;
 
 import io.argosy.benchmarks.Driver;
-import io.argosy.benchmarks.UnderWay;
+import io.argosy.benchmarks.InFlightSendCounter;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -211,7 +211,7 @@ public final class OfficialDriver implements Driver {
 
     private static final class TransactionSender implements Sender {
         private final Producer producer;
-        private final UnderWay underWay = new UnderWay();
+        private final InFlightSendCounter underWay = new InFlightSendCounter();
         private final ExecutorService threads = Executors.newFixedThreadPool(TRANSACTION_THREADS);
 
         TransactionSender(Producer producer) {
@@ -261,7 +261,7 @@ public final class OfficialDriver implements Driver {
     private static final class ProducerSender implements Sender {
         private final Producer producer;
         private final Kind kind;
-        private final UnderWay underWay = new UnderWay();
+        private final InFlightSendCounter underWay = new InFlightSendCounter();
         private final AtomicInteger sent = new AtomicInteger();
 
         ProducerSender(Producer producer, Kind kind) {

@@ -1,7 +1,7 @@
 package io.argosy.benchmarks.rocketmq;
 
 import io.argosy.benchmarks.Driver;
-import io.argosy.benchmarks.UnderWay;
+import io.argosy.benchmarks.InFlightSendCounter;
 import java.io.Closeable;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -181,7 +181,7 @@ public final class RocketmqDriver implements Driver {
         private final DefaultMQProducer producer;
         private final int batchMessages;
         private final ThreadLocal<List<Message>> batch = ThreadLocal.withInitial(ArrayList::new);
-        private final UnderWay underWay = new UnderWay();
+        private final InFlightSendCounter underWay = new InFlightSendCounter();
 
         ProducerSender(DefaultMQProducer producer, int batchMessages) {
             this.producer = producer;

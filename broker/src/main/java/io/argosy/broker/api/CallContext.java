@@ -1,6 +1,6 @@
 package io.argosy.broker.api;
 
-import io.argosy.wire.access.Identity;
+import io.argosy.wire.access.AuthenticationResult;
 
 /**
  * The caller and the deadline of one request. A replica that forwards the request to the leader also forwards them.
@@ -12,7 +12,7 @@ import io.argosy.wire.access.Identity;
  */
 public record CallContext(
         String clientId,
-        Identity identity,
+        AuthenticationResult identity,
         String address,
         String language,
         String clientVersion,
@@ -30,7 +30,7 @@ public record CallContext(
             String namespace,
             String userAgent,
             long deadlineNanos) {
-        this(clientId, Identity.NONE, "", language, clientVersion, namespace, userAgent, deadlineNanos, 0);
+        this(clientId, AuthenticationResult.NONE, "", language, clientVersion, namespace, userAgent, deadlineNanos, 0);
     }
 
     /** Returns whether the contexts differ at most in their times. */

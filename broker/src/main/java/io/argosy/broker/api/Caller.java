@@ -1,7 +1,7 @@
 package io.argosy.broker.api;
 
 import io.argosy.server.session.ClientKey;
-import io.argosy.wire.access.Identity;
+import io.argosy.wire.access.AuthenticationResult;
 
 /** The client that makes a request, as seen by the replica that holds its connection. A stream has one caller. */
 public interface Caller {
@@ -10,7 +10,7 @@ public interface Caller {
     String clientId();
 
     /** Returns the user that the client authenticated as. */
-    Identity identity();
+    AuthenticationResult identity();
 
     /** Returns a key that is unique across users, who may report the same client ID. */
     default String client() {

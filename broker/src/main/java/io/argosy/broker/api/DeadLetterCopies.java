@@ -6,7 +6,7 @@ import java.nio.ByteBuffer;
 public interface DeadLetterCopies {
 
     /** Stores a copy of a message in the dead-letter queue of a consumer group. */
-    void copy(CallContext context, CopyRequest request, Completion<Done> completion);
+    void copy(CallContext context, CopyRequest request, Completion<EmptyResult> completion);
 
     /**
      * A message that has failed its last attempt.

@@ -1,6 +1,6 @@
 package io.argosy.broker.api;
 
-import io.argosy.broker.state.message.DeliveryFacts;
+import io.argosy.broker.state.message.DeliveryMetadata;
 import java.nio.ByteBuffer;
 
 /**
@@ -9,4 +9,4 @@ import java.nio.ByteBuffer;
  * @param bytes the message in its stored format; usually a view of the log entry, so it must not be modified
  * @param facts the attributes that the broker adds on delivery, such as the offset and the receipt handle
  */
-public record DeliveredMessage(ByteBuffer bytes, DeliveryFacts facts) {}
+public record DeliveredMessage(ByteBuffer bytes, DeliveryMetadata facts) {}

@@ -27,7 +27,7 @@ public interface MessageLeases {
     void changeInvisibleDuration(CallContext context, VisibilityChange change, Completion<String> completion);
 
     /** Moves a message to the group's dead-letter queue. Also succeeds if the lease has ended. */
-    void deadLetter(CallContext context, GroupTopic source, String receiptHandle, Completion<Done> completion);
+    void deadLetter(CallContext context, GroupTopic source, String receiptHandle, Completion<EmptyResult> completion);
 
     /** A topic and the consumer group that consumes it. */
     record GroupTopic(String group, String topic) {}

@@ -1,7 +1,7 @@
 package io.argosy.broker.api;
 
-import io.argosy.broker.state.filter.Filter;
 import io.argosy.broker.state.filter.IllegalFilterException;
+import io.argosy.broker.state.filter.MessageFilter;
 
 /**
  * A consumer's filter expression, as the client wrote it.
@@ -14,9 +14,9 @@ public record MessageSelector(boolean sql, String text) {
     public static final MessageSelector ALL = new MessageSelector(false, "*");
 
     /** @throws BrokerError if the text is not a valid expression */
-    public Filter compile() {
+    public MessageFilter compile() {
         try {
-            return sql ? Filter.ofSql(text) : Filter.ofTags(text);
+            return sql ? MessageFilter.ofSql(text) : MessageFilter.ofTags(text);
         } catch (IllegalFilterException illegal) {
             throw new BrokerError(ErrorCode.ILLEGAL_FILTER_EXPRESSION, String.valueOf(illegal.getMessage()));
         }

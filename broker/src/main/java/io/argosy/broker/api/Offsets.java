@@ -6,7 +6,7 @@ import java.util.OptionalLong;
 public interface Offsets {
 
     /** Stores the offset at which the consumer group continues. Completes when the change is committed in the log. */
-    void commit(CallContext context, GroupQueue queue, long offset, Completion<Done> completion);
+    void commit(CallContext context, GroupQueue queue, long offset, Completion<EmptyResult> completion);
 
     /** Returns the offset at which the consumer group continues. Rejects with {@code OFFSET_NOT_FOUND} if it has none. */
     void committed(CallContext context, GroupQueue queue, Completion<Long> completion);

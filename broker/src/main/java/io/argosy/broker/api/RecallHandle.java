@@ -2,8 +2,8 @@ package io.argosy.broker.api;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.argosy.broker.state.command.Until;
-import io.argosy.broker.state.pending.WaitingMessage;
+import io.argosy.broker.state.command.EnqueueCondition;
+import io.argosy.broker.state.pending.PendingMessage;
 import io.argosy.wire.batch.RecallHandles;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
@@ -19,7 +19,7 @@ import java.util.Optional;
  */
 public record RecallHandle(String brokerGroup, int topicId, long dueMillis, long ticket, String messageId) {
 
-    public RecallHandle(String brokerGroup, int topicId, Until until, long ticket, String messageId) {
+    public RecallHandle(String brokerGroup, int topicId, EnqueueCondition until, long ticket, String messageId) {
         this(brokerGroup, topicId, until.code(), ticket, messageId);
     }
 
@@ -30,7 +30,7 @@ public record RecallHandle(String brokerGroup, int topicId, long dueMillis, long
     /** Explains why a delayed message is no longer pending. The broker remembers a recall for one day. */
     public String fate(long nowMillis) {
         String due = "it was due at " + Instant.ofEpochMilli(dueMillis);
-        return nowMillis < dueMillis + WaitingMessage.WITHDRAWN_REMEMBERED_MILLIS
+        return nowMillis < dueMillis + PendingMessage.WITHDRAWN_REMEMBERED_MILLIS
                 ? "the message is no longer pending: " + due
                         + " and was delivered then, unless its topic had been deleted"
                 : "unknown: " + due + ", and the broker no longer records whether it was recalled before that";

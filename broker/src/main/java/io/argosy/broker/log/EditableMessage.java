@@ -61,7 +61,7 @@ public final class EditableMessage {
 
     /** Returns a property that only remoting clients see, or an empty string. */
     public String remotingProperty(String name) {
-        return RemotingParts.property(message.build(), name).orElse("");
+        return RemotingMessageProperties.property(message.build(), name).orElse("");
     }
 
     /** Removes the delivery time, and the attributes that the broker added when it delivered the message. */
@@ -94,7 +94,7 @@ public final class EditableMessage {
 
     /** Addresses a dead-letter message to the topic, and gives remoting consumers all their attempts again. */
     public void markRedriven(String topic) {
-        message = RemotingParts.resetRetryCount(message.build()).toBuilder();
+        message = RemotingMessageProperties.resetRetryCount(message.build()).toBuilder();
         message.getTopicBuilder().setName(topic);
         message.getSystemPropertiesBuilder().clearDeadLetterQueue();
     }

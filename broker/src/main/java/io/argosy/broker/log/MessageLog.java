@@ -1,7 +1,7 @@
 package io.argosy.broker.log;
 
-import io.argosy.raft.Entry;
-import io.argosy.raft.RaftNode.DamagedEntryException;
+import io.argosy.raft.LogEntry;
+import io.argosy.raft.RaftNode.CorruptEntryException;
 import io.argosy.raft.RaftNode.LogReader;
 import io.argosy.raft.RaftNode.NotCommittedException;
 import io.argosy.raft.RaftNode.TrimmedException;
@@ -20,12 +20,12 @@ import java.util.function.Supplier;
  *
  * <ul>
  *   <li>{@link TrimmedException}: retention has deleted the entry.
- *   <li>{@link DamagedEntryException}: the entry is corrupt on this replica. Another replica may have an intact copy.
+ *   <li>{@link CorruptEntryException}: the entry is corrupt on this replica. Another replica may have an intact copy.
  *   <li>{@link NotCommittedException}: the entry is not committed on this replica, or a snapshot is replacing the log.
  * </ul>
  *
  * <p>Entries from one disk read share a buffer that may be much larger than they are. A caller that keeps an entry must
- * keep {@link Entry#owned}.
+ * keep {@link LogEntry#owned}.
  */
 public final class MessageLog {
 
@@ -50,21 +50,21 @@ public final class MessageLog {
      * segment file. Does not block.
      */
     public long trimIndexToFree(long bytes) {
-        return raftLog.get().indexBehind(bytes);
+        return raftLog.get().indexAfterBytes(bytes);
     }
 
     /** Returns the entry if it is in the tail cache. Does not block. */
-    public Optional<Entry> cached(long index) {
+    public Optional<LogEntry> cached(long index) {
         return raftLog.get().cached(index);
     }
 
     /** Reads consecutive entries on Raft's reader threads: at least one, and more until {@code bytesMax} is reached. */
-    public CompletableFuture<List<Entry>> read(long fromIndex, int bytesMax) {
+    public CompletableFuture<List<LogEntry>> read(long fromIndex, int bytesMax) {
         return raftLog.get().read(fromIndex, bytesMax);
     }
 
     /** Reads like {@link #read}, but on the calling thread, which waits for the disk. */
-    public List<Entry> readBlocking(long fromIndex, int bytesMax) {
+    public List<LogEntry> readBlocking(long fromIndex, int bytesMax) {
         return raftLog.get().readBlocking(fromIndex, bytesMax);
     }
 
@@ -75,7 +75,7 @@ public final class MessageLog {
      * @param buffer is overwritten; the returned payloads are views of it and are valid until it is reused
      * @return the entries at the first indexes: at least one, and as many as fit into the buffer
      */
-    public List<Entry> readScattered(long[] indexes, ByteBuffer buffer) {
+    public List<LogEntry> readScattered(long[] indexes, ByteBuffer buffer) {
         return raftLog.get().readBlocking(indexes, 0, indexes.length, buffer);
     }
 }

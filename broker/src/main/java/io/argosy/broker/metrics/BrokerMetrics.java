@@ -1,16 +1,16 @@
 package io.argosy.broker.metrics;
 
-import io.argosy.broker.leader.core.WorkingMemory;
+import io.argosy.broker.leader.core.LeaderMemoryBudget;
 import io.argosy.broker.leader.quota.QuotaMeter;
-import io.argosy.broker.protocol.rocketmq.ClientCall;
+import io.argosy.broker.protocol.rocketmq.LeaderMethod;
 import io.argosy.broker.protocol.stream.ProduceMeter;
-import io.argosy.broker.state.pending.WaitingMessages;
+import io.argosy.broker.state.pending.PendingMessageTable;
 import io.argosy.proto.v1.GaugeValue;
 import io.argosy.proto.v2.Code;
 import io.argosy.raft.GroupClock;
+import io.argosy.raft.RaftRole;
 import io.argosy.raft.RaftStatus;
 import io.argosy.raft.ReplicaId;
-import io.argosy.raft.Role;
 import io.argosy.raft.RoleChange;
 import io.argosy.raft.ScrubStatus;
 import io.argosy.raft.storage.Disk;
@@ -67,11 +67,11 @@ public final class BrokerMetrics {
      * Error codes that indicate a broker problem, not a client mistake. Their counters are registered at 0, so that the
      * first error shows as an increase.
      */
-    private static final List<Code> TROUBLE =
+    private static final List<Code> BROKER_ERRORS =
             List.of(Code.TOO_MANY_REQUESTS, Code.HA_NOT_AVAILABLE, Code.INTERNAL_ERROR);
 
     /** The gauges that alerts use and that have no equivalent field in a {@code DescribeReplica} response. */
-    private static final Set<String> TOLD = Set.of(
+    private static final Set<String> ALERT_GAUGES = Set.of(
             "argosy.client.connections",
             "argosy.client.connections.max",
             "argosy.client.request.bytes",
@@ -111,13 +111,13 @@ public final class BrokerMetrics {
     }
 
     /** Wraps the RPC handlers so that they record latency, errors and delivered messages. */
-    public Map<String, ClientCall> metered(Map<String, ClientCall> calls) {
+    public Map<String, LeaderMethod> metered(Map<String, LeaderMethod> calls) {
         Counter delivered = Counter.builder("argosy.deliver")
                 .description("Messages handed to consumers by this replica as the leader")
                 .register(registry);
-        Map<String, ClientCall> metered = new HashMap<>(calls);
+        Map<String, LeaderMethod> metered = new HashMap<>(calls);
         metered.replaceAll((method, call) -> call.with(new MeteredCall(
-                call.answers(), callLatency(method), reason -> countRefusal(method, reason), delivered, nanoClock)));
+                call.handler(), callLatency(method), reason -> countRejection(method, reason), delivered, nanoClock)));
         return metered;
     }
 
@@ -128,7 +128,7 @@ public final class BrokerMetrics {
             latency.record(tookNanos, TimeUnit.NANOSECONDS);
             if (code != Code.OK_VALUE) {
                 Code named = Code.forNumber(code);
-                countRefusal("Produce", named == null ? Integer.toString(code) : named.name());
+                countRejection("Produce", named == null ? Integer.toString(code) : named.name());
             }
         };
     }
@@ -151,18 +151,18 @@ public final class BrokerMetrics {
     }
 
     private Timer callLatency(String method) {
-        TROUBLE.forEach(reason -> refusals(method, reason.name()));
+        BROKER_ERRORS.forEach(reason -> rejections(method, reason.name()));
         return latency(
                 "argosy.call.latency",
                 "From the arrival of a call at the leader to the end of its answer, waits included",
                 Tags.of("method", method));
     }
 
-    private void countRefusal(String method, String reason) {
-        refusals(method, reason).increment();
+    private void countRejection(String method, String reason) {
+        rejections(method, reason).increment();
     }
 
-    private Counter refusals(String method, String reason) {
+    private Counter rejections(String method, String reason) {
         return Counter.builder("argosy.refused")
                 .description("Calls the leader answered with something else than success")
                 .tag("method", method)
@@ -172,7 +172,7 @@ public final class BrokerMetrics {
 
     /** Increments the leader change counter if the role change names a new leader. */
     public void countLeaderChanges(RoleChange change, ReplicaId self) {
-        boolean news = change.role() == Role.LEADER
+        boolean news = change.role() == RaftRole.LEADER
                 || change.leader().filter(leader -> !leader.equals(self)).isPresent();
         if (news) {
             leaderChanges.increment();
@@ -186,7 +186,7 @@ public final class BrokerMetrics {
      * @return a task to run twice a second, which samples the log end for follower lag and tracks membership changes
      */
     public Runnable raft(Supplier<RaftStatus> status, Collection<ReplicaId> peers) {
-        for (Role role : Role.values()) {
+        for (RaftRole role : RaftRole.values()) {
             gauge(
                     "argosy.raft.role",
                     "1 for the role this replica has",
@@ -224,7 +224,7 @@ public final class BrokerMetrics {
     }
 
     /** Registers the gauge for this machine's clock skew relative to the other replicas. */
-    public void clock(Supplier<GroupClock.Standing> standing) {
+    public void clock(Supplier<GroupClock.ClockSkew> standing) {
         gauge(
                 "argosy.clock.ahead.seconds",
                 "How far this machine's clock is ahead of those of most replicas; below 0 if it is behind",
@@ -285,9 +285,9 @@ public final class BrokerMetrics {
         });
     }
 
-    /** Registers the {@link GroupMetrics}, and returns a task to run before each scrape. */
-    public Runnable groups(GroupMetrics.Sources sources) {
-        return new GroupMetrics(registry, sources)::update;
+    /** Registers the {@link ConsumerGroupMetrics}, and returns a task to run before each scrape. */
+    public Runnable groups(ConsumerGroupMetrics.Sources sources) {
+        return new ConsumerGroupMetrics(registry, sources)::update;
     }
 
     /**
@@ -295,13 +295,13 @@ public final class BrokerMetrics {
      *
      * @param leading whether this replica is the leader; a lagging follower would report delivered messages as overdue
      */
-    public void waiting(WaitingMessages waiting, BooleanSupplier leading, InstantSource clock) {
+    public void waiting(PendingMessageTable waiting, BooleanSupplier leading, InstantSource clock) {
         gauge(
                 "argosy.waiting.messages",
                 "Messages that wait for their time or for the end of their transaction",
                 () -> waiting.totals().messages());
         gauge("argosy.waiting.bytes", "Their bytes", () -> waiting.totals().bytes());
-        WaitingTrouble trouble = new WaitingTrouble(waiting, clock);
+        OverdueMessageGauges trouble = new OverdueMessageGauges(waiting, clock);
         gauge(
                 "argosy.waiting.overdue.seconds",
                 "How long ago the time of a message came that still waits, on the leader",
@@ -309,13 +309,13 @@ public final class BrokerMetrics {
         gauge(
                 "argosy.transactions.parked",
                 "Transactions that have not ended after all questions to their producers, on the leader; counted up to "
-                        + WaitingTrouble.PARKED_MAX,
+                        + OverdueMessageGauges.PARKED_MAX,
                 () -> leading.getAsBoolean() ? trouble.parked() : 0);
     }
 
     /** Registers the gauges for the heap used by in-flight messages and backlogs, by purpose. */
-    public void workingMemory(WorkingMemory memory) {
-        for (WorkingMemory.Use use : WorkingMemory.Use.values()) {
+    public void workingMemory(LeaderMemoryBudget memory) {
+        for (LeaderMemoryBudget.Use use : LeaderMemoryBudget.Use.values()) {
             gauge(
                     "argosy.working.memory.bytes",
                     "Heap taken by what clients hold and backlogs contain, estimated",
@@ -326,10 +326,11 @@ public final class BrokerMetrics {
     }
 
     /** Returns the gauges that alerts use, so that admin tools can show the same values. */
-    public List<GaugeValue> told() {
+    public List<GaugeValue> alertGauges() {
         List<GaugeValue> told = new ArrayList<>();
         registry.forEachMeter(meter -> {
-            if (meter instanceof Gauge gauge && TOLD.contains(gauge.getId().getName())) {
+            if (meter instanceof Gauge gauge
+                    && ALERT_GAUGES.contains(gauge.getId().getName())) {
                 told.add(GaugeValue.newBuilder()
                         .setName(gauge.getId().getName().replace('.', '_'))
                         .setLabel(gauge.getId().getTags().stream()

@@ -2,8 +2,8 @@ package io.argosy.broker.metrics;
 
 import com.google.protobuf.ByteString;
 import io.argosy.broker.api.CallContext;
-import io.argosy.broker.protocol.rocketmq.ForwardingSink;
-import io.argosy.broker.protocol.rocketmq.LeaderCall;
+import io.argosy.broker.protocol.rocketmq.DelegatingResponseSink;
+import io.argosy.broker.protocol.rocketmq.LeaderRpcHandler;
 import io.argosy.broker.protocol.rocketmq.ResponseSink;
 import io.argosy.proto.v2.Code;
 import io.micrometer.core.instrument.Counter;
@@ -16,8 +16,9 @@ import java.util.function.LongSupplier;
  * Wraps an RPC handler to record its latency and count its error codes. It inspects only the first bytes of each
  * response.
  */
-record MeteredCall(LeaderCall call, Timer latency, Consumer<String> refused, Counter delivered, LongSupplier nanoClock)
-        implements LeaderCall {
+record MeteredCall(
+        LeaderRpcHandler call, Timer latency, Consumer<String> refused, Counter delivered, LongSupplier nanoClock)
+        implements LeaderRpcHandler {
 
     /**
      * Every response of the protocol starts with {@code Status status = 1}, and every status with {@code Code code =
@@ -65,7 +66,7 @@ record MeteredCall(LeaderCall call, Timer latency, Consumer<String> refused, Cou
         return i + 1 < response.size() && response.byteAt(i) == CODE_FIELD ? i + 1 : -1;
     }
 
-    private final class MeteredSink extends ForwardingSink {
+    private final class MeteredSink extends DelegatingResponseSink {
 
         private final long startNanos;
 

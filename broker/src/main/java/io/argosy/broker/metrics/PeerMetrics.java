@@ -1,6 +1,6 @@
 package io.argosy.broker.metrics;
 
-import io.argosy.raft.Member;
+import io.argosy.raft.RaftMember;
 import io.argosy.raft.RaftStatus;
 import io.argosy.raft.RaftStatus.PeerStatus;
 import io.argosy.raft.ReplicaId;
@@ -54,7 +54,7 @@ final class PeerMetrics implements Runnable {
         followerLag.sample(now, nanoClock.getAsLong());
         show(now.membership()
                 .map(group -> group.members().stream()
-                        .map(Member::id)
+                        .map(RaftMember::id)
                         .filter(id -> !id.equals(now.self()))
                         .collect(Collectors.toSet()))
                 .orElse(configured));

@@ -1,16 +1,16 @@
 package io.argosy.broker.state;
 
-import io.argosy.broker.state.audit.ChangeLog;
+import io.argosy.broker.state.audit.AuditLog;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.feature.FeatureLevel;
-import io.argosy.broker.state.group.AppliedProgress;
+import io.argosy.broker.state.group.ConsumerGroupTable;
 import io.argosy.broker.state.group.ConsumerRecords;
-import io.argosy.broker.state.pending.WaitingMessages;
-import io.argosy.broker.state.queue.CompactApplier;
+import io.argosy.broker.state.pending.PendingMessageTable;
+import io.argosy.broker.state.queue.CompactBatchApplier;
 import io.argosy.broker.state.queue.PublishApplier;
 import io.argosy.broker.state.queue.QueueIndex;
-import io.argosy.broker.state.release.ReleaseApplier;
-import io.argosy.broker.state.settings.SharedSettings;
+import io.argosy.broker.state.release.ConditionalEnqueueApplier;
+import io.argosy.broker.state.settings.ClusterSettingsApplier;
 import io.argosy.broker.state.store.BrokerStateMachine;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.topic.TopicTable;
@@ -26,12 +26,12 @@ public record ReplicatedState(
         TopicTable topics,
         QueueIndex queues,
         PublishApplier published,
-        CompactApplier compact,
-        AppliedProgress progress,
-        ReleaseApplier released,
-        WaitingMessages waiting,
-        SharedSettings settings,
-        ChangeLog changes,
+        CompactBatchApplier compact,
+        ConsumerGroupTable progress,
+        ConditionalEnqueueApplier released,
+        PendingMessageTable pending,
+        ClusterSettingsApplier settings,
+        AuditLog changes,
         ConsumerRecords consumers) {
 
     /** Creates all appliers and loads their persisted state from the store. */
@@ -39,22 +39,23 @@ public record ReplicatedState(
         FeatureLevel features = new FeatureLevel(store);
         TopicTable topics = new TopicTable(store);
         QueueIndex queues = new QueueIndex(store, topics);
-        WaitingMessages waiting = new WaitingMessages(store, features);
+        PendingMessageTable waiting = new PendingMessageTable(store, features);
         queues.limitTrims(waiting::trimmable);
         PublishApplier published = new PublishApplier(store, topics, queues, waiting, features);
-        CompactApplier compact = new CompactApplier(store, topics, queues, waiting, features);
-        AppliedProgress progress = new AppliedProgress(
+        CompactBatchApplier compact = new CompactBatchApplier(store, topics, queues, waiting, features);
+        ConsumerGroupTable progress = new ConsumerGroupTable(
                 store,
                 topicId -> topics.stored(topicId).isPresent(),
                 topicId -> topics.topic(topicId).isPresent(),
                 queues,
                 () -> features.isOn(Feature.ACK_TIMEOUT));
         topics.onDelete(progress::topicDeleted);
-        topics.onReturn((topicId, renamed, entryTimeMillis) -> progress.topicReturned(topicId, entryTimeMillis));
+        topics.onRestore((topicId, renamed, entryTimeMillis) -> progress.topicRestored(topicId, entryTimeMillis));
         topics.onSpread(progress::topicSpread);
-        ReleaseApplier released = new ReleaseApplier(topics, queues, progress, waiting, published, features);
-        SharedSettings settings = new SharedSettings(store);
-        ChangeLog changes = new ChangeLog(store);
+        ConditionalEnqueueApplier released =
+                new ConditionalEnqueueApplier(topics, queues, progress, waiting, published, features);
+        ClusterSettingsApplier settings = new ClusterSettingsApplier(store);
+        AuditLog changes = new AuditLog(store);
         ConsumerRecords consumers = new ConsumerRecords(store);
         BrokerStateMachine machine = new BrokerStateMachine(
                 store,

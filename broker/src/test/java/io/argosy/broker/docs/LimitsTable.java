@@ -26,39 +26,45 @@ final class LimitsTable {
     }
 
     private static final List<Limit> LIMITS = List.of(
-            new Limit("Message body size", Unit.BYTES, "broker.leader.publish.MessageRules#BODY_BYTES_MAX"),
-            new Limit("Request size", Unit.BYTES, "server.listener.ClientPort#REQUEST_BYTES_MAX"),
-            new Limit("Messages per request", Unit.COUNT, "server.listener.ClientPort#MESSAGES_MAX"),
-            new Limit("Fields in a gRPC request other than a send", Unit.COUNT, "wire.grpc.FieldLimit#FIELDS_MAX"),
+            new Limit("Message body size", Unit.BYTES, "broker.leader.publish.MessageValidator#BODY_BYTES_MAX"),
+            new Limit("Request size", Unit.BYTES, "server.listener.ClientListenerFactory#REQUEST_BYTES_MAX"),
+            new Limit("Messages per request", Unit.COUNT, "server.listener.ClientListenerFactory#MESSAGES_MAX"),
+            new Limit(
+                    "Fields in a gRPC request other than a send",
+                    Unit.COUNT,
+                    "wire.grpc.ProtobufFieldLimit#FIELDS_MAX"),
             new Limit(
                     "Header size of a remoting request",
                     Unit.BYTES,
-                    "server.remoting.ClassicConnection#HEADER_BYTES_MAX"),
+                    "server.remoting.RemotingConnection#HEADER_BYTES_MAX"),
             new Limit(
                     "User properties per message, except from remoting producers",
                     Unit.COUNT,
-                    "wire.name.AttributeRules#PROPERTIES_MAX"),
+                    "wire.name.MessageAttributeRules#PROPERTIES_MAX"),
             new Limit(
                     "Total size of a message's properties, tag and keys",
                     Unit.BYTES,
-                    "wire.name.AttributeRules#BYTES_MAX"),
+                    "wire.name.MessageAttributeRules#BYTES_MAX"),
             new Limit(
                     "The same size for a message from a remoting producer",
                     Unit.BYTES,
                     "wire.name.RemotingAttributeRules#BYTES_MAX"),
-            new Limit("Message group length", Unit.BYTES, "broker.leader.publish.MessageRules#MESSAGE_GROUP_BYTES_MAX"),
-            new Limit("Message ID length", Unit.BYTES, "broker.leader.publish.MessageRules#MESSAGE_ID_BYTES_MAX"),
-            new Limit("Delay of a delayed message", Unit.TIME, "broker.leader.timer.Delays#MAX"),
+            new Limit(
+                    "Message group length",
+                    Unit.BYTES,
+                    "broker.leader.publish.MessageValidator#MESSAGE_GROUP_BYTES_MAX"),
+            new Limit("Message ID length", Unit.BYTES, "broker.leader.publish.MessageValidator#MESSAGE_ID_BYTES_MAX"),
+            new Limit("Delay of a delayed message", Unit.TIME, "broker.leader.timer.DelayedMessagePolicy#MAX"),
             new Limit(
                     "Waiting delayed and half messages per broker group",
                     Unit.COUNT,
-                    "broker.leader.timer.Delays#MESSAGES_MAX"),
+                    "broker.leader.timer.DelayedMessagePolicy#MESSAGES_MAX"),
             new Limit(
                     "Total size of waiting delayed and half messages per broker group",
                     Unit.BYTES,
-                    "broker.leader.timer.Delays#BYTES_MAX"),
-            new Limit("Size of an atomic send", Unit.BYTES, "broker.leader.publish.SendTogether#BYTES_MAX"),
-            new Limit("Topics in an atomic send", Unit.COUNT, "broker.leader.publish.SendTogether#TOPICS_MAX"),
+                    "broker.leader.timer.DelayedMessagePolicy#BYTES_MAX"),
+            new Limit("Size of an atomic send", Unit.BYTES, "broker.leader.publish.AtomicSendPublisher#BYTES_MAX"),
+            new Limit("Topics in an atomic send", Unit.COUNT, "broker.leader.publish.AtomicSendPublisher#TOPICS_MAX"),
             new Limit("Characters in a topic name", Unit.COUNT, "wire.name.ResourceNames#TOPIC_CHARS_MAX"),
             new Limit("Characters in a consumer group name", Unit.COUNT, "wire.name.ResourceNames#GROUP_CHARS_MAX"),
             new Limit("Characters in a client ID", Unit.COUNT, "wire.protocol.ClientHeaders#CLIENT_ID_CHARS_MAX"),
@@ -72,15 +78,15 @@ final class LimitsTable {
             new Limit(
                     "Deleted topics, or deleted consumer groups, that can be restored",
                     Unit.COUNT,
-                    "broker.state.command.Undo#DELETED_MAX"),
+                    "broker.state.command.UndoWindow#DELETED_MAX"),
             new Limit(
                     "Messages per receive, RocketMQ gRPC clients",
                     Unit.COUNT,
-                    "broker.protocol.rocketmq.ConsumerFields#BATCH_MAX"),
+                    "broker.protocol.rocketmq.ConsumerFieldCodec#BATCH_MAX"),
             new Limit(
                     "Messages per receive, push consumer of the RocketMQ Java gRPC client",
                     Unit.COUNT,
-                    "wire.protocol.LargeReceives#MESSAGES_MAX"),
+                    "wire.protocol.LargeReceivePolicy#MESSAGES_MAX"),
             new Limit("Messages per receive, Argosy Java client", Unit.COUNT, "broker.api.ReadLimits#MESSAGES_MAX"),
             new Limit(
                     "In-flight messages per consumer group and topic",
@@ -89,32 +95,35 @@ final class LimitsTable {
             new Limit(
                     "Invisible duration",
                     Unit.TIME,
-                    "broker.leader.consume.Requests#RECEIVE_INVISIBLE_MILLIS_MIN",
-                    "broker.leader.consume.Requests#INVISIBLE_MILLIS_MAX"),
+                    "broker.leader.consume.ConsumeValidator#RECEIVE_INVISIBLE_MILLIS_MIN",
+                    "broker.leader.consume.ConsumeValidator#INVISIBLE_MILLIS_MAX"),
             new Limit(
                     "Acknowledgement timeout",
                     Unit.TIME,
-                    "broker.state.command.GroupSettings#ACK_TIMEOUT_MIN",
-                    "broker.state.command.GroupSettings#ACK_TIMEOUT_MAX"),
+                    "broker.state.command.ConsumerGroupSettings#ACK_TIMEOUT_MIN",
+                    "broker.state.command.ConsumerGroupSettings#ACK_TIMEOUT_MAX"),
             new Limit(
                     "Time for which an Argosy push consumer renews a lease",
                     Unit.TIME,
                     "wire.protocol.LeaseRenewal#TOTAL_MAX"),
-            new Limit("Topics per consumer", Unit.COUNT, "server.session.SettingsAnswer#SUBSCRIPTIONS_MAX"),
+            new Limit("Topics per consumer", Unit.COUNT, "server.session.ClientSettingsNegotiator#SUBSCRIPTIONS_MAX"),
             new Limit(
                     "Characters in all filters of a consumer",
                     Unit.COUNT,
-                    "server.session.SettingsAnswer#FILTER_CHARACTERS_MAX"),
-            new Limit("Tags in a tag filter", Unit.COUNT, "broker.state.filter.Filter#TAGS_MAX"),
-            new Limit("Characters in a tag filter", Unit.COUNT, "broker.state.filter.Filter#TAG_CHARACTERS_MAX"),
+                    "server.session.ClientSettingsNegotiator#FILTER_CHARACTERS_MAX"),
+            new Limit("Tags in a tag filter", Unit.COUNT, "broker.state.filter.MessageFilter#TAGS_MAX"),
+            new Limit("Characters in a tag filter", Unit.COUNT, "broker.state.filter.MessageFilter#TAG_CHARACTERS_MAX"),
             new Limit("Characters in an SQL filter", Unit.COUNT, "broker.state.filter.SqlParser#LENGTH_MAX"),
             new Limit("Operators and operands in an SQL filter", Unit.COUNT, "broker.state.filter.SqlParser#NODES_MAX"),
             new Limit("Nesting depth of an SQL filter", Unit.COUNT, "broker.state.filter.SqlParser#DEPTH_MAX"),
             new Limit(
                     "Characters stored of a consumer's failure reason",
                     Unit.COUNT,
-                    "wire.protocol.FailureText#CHARS_MAX"),
-            new Limit("Total size of all users and permissions", Unit.BYTES, "wire.access.SettingsRules#BYTES_MAX"));
+                    "wire.protocol.ConsumerFailureText#CHARS_MAX"),
+            new Limit(
+                    "Total size of all users and permissions",
+                    Unit.BYTES,
+                    "wire.access.ClusterSettingsValidator#BYTES_MAX"));
 
     private LimitsTable() {}
 

@@ -2,10 +2,10 @@ package io.argosy.broker.metrics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.argosy.raft.RaftRole;
 import io.argosy.raft.RaftStatus;
 import io.argosy.raft.RaftStatus.PeerStatus;
 import io.argosy.raft.ReplicaId;
-import io.argosy.raft.Role;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -56,7 +56,7 @@ final class FollowerLagTest {
     @Test
     void replicaThatDoesNotLeadKnowsNothing() {
         lag.sample(leader(1, 100, 0), seconds(0));
-        RaftStatus follower = status(Role.FOLLOWER, 2, 100, 0);
+        RaftStatus follower = status(RaftRole.FOLLOWER, 2, 100, 0);
         lag.sample(follower, seconds(1));
 
         assertThat(lag.seconds(follower, PEER, seconds(2))).isZero();
@@ -67,10 +67,10 @@ final class FollowerLagTest {
     }
 
     private static RaftStatus leader(long term, long lastIndex, long matchIndex) {
-        return status(Role.LEADER, term, lastIndex, matchIndex);
+        return status(RaftRole.LEADER, term, lastIndex, matchIndex);
     }
 
-    private static RaftStatus status(Role role, long term, long lastIndex, long matchIndex) {
+    private static RaftStatus status(RaftRole role, long term, long lastIndex, long matchIndex) {
         return new RaftStatus(
                 SELF,
                 new UUID(1, 1),
@@ -95,7 +95,7 @@ final class FollowerLagTest {
                         0,
                         "REPLICATE",
                         true,
-                        PeerStatus.Standing.VOTER,
+                        PeerStatus.MemberRole.VOTER,
                         matchIndex,
                         true,
                         false,

@@ -2,12 +2,12 @@ package io.argosy.broker.metrics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.raft.Member;
 import io.argosy.raft.Membership;
+import io.argosy.raft.RaftMember;
+import io.argosy.raft.RaftRole;
 import io.argosy.raft.RaftStatus;
 import io.argosy.raft.RaftStatus.PeerStatus;
 import io.argosy.raft.ReplicaId;
-import io.argosy.raft.Role;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.util.Arrays;
 import java.util.List;
@@ -61,8 +61,8 @@ final class PeerMetricsTest {
 
     /** Its log ends at 100, and each peer has it up to 40. */
     private static RaftStatus leading(int... members) {
-        List<Member> voters = Arrays.stream(members)
-                .mapToObj(id -> new Member(new ReplicaId(id), new UUID(1, id), "127.0.0.1:" + id, "", 100))
+        List<RaftMember> voters = Arrays.stream(members)
+                .mapToObj(id -> new RaftMember(new ReplicaId(id), new UUID(1, id), "127.0.0.1:" + id, "", 100))
                 .toList();
         return new RaftStatus(
                 new ReplicaId(1),
@@ -70,7 +70,7 @@ final class PeerMetricsTest {
                 Optional.empty(),
                 voters.isEmpty() ? Optional.empty() : Optional.of(new Membership(new UUID(2, 2), voters)),
                 false,
-                Role.LEADER,
+                RaftRole.LEADER,
                 1,
                 Optional.empty(),
                 Optional.empty(),
@@ -82,7 +82,7 @@ final class PeerMetricsTest {
                 0,
                 0,
                 voters.stream()
-                        .map(Member::id)
+                        .map(RaftMember::id)
                         .filter(id -> id.value() != 1)
                         .map(id -> new PeerStatus(
                                 id,
@@ -91,7 +91,7 @@ final class PeerMetricsTest {
                                 0,
                                 "REPLICATE",
                                 true,
-                                PeerStatus.Standing.VOTER,
+                                PeerStatus.MemberRole.VOTER,
                                 40,
                                 true,
                                 false,

@@ -4,45 +4,45 @@ import com.google.protobuf.ByteString;
 import io.argosy.broker.leader.consume.Consumers;
 import io.argosy.broker.leader.publish.CompactBatches;
 import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.command.CancelPendingMessage;
 import io.argosy.broker.state.command.Command;
-import io.argosy.broker.state.command.ConfigureGroup;
+import io.argosy.broker.state.command.ConditionalEnqueue;
+import io.argosy.broker.state.command.ConfigureConsumerGroup;
 import io.argosy.broker.state.command.ConfigureTopic;
+import io.argosy.broker.state.command.ConsumerGroupSettings;
+import io.argosy.broker.state.command.CopyPendingToStore;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
-import io.argosy.broker.state.command.Forget;
-import io.argosy.broker.state.command.GroupSettings;
-import io.argosy.broker.state.command.Hold;
-import io.argosy.broker.state.command.HoldCompact;
-import io.argosy.broker.state.command.Keep;
-import io.argosy.broker.state.command.OldRetention;
+import io.argosy.broker.state.command.EnqueueCondition;
+import io.argosy.broker.state.command.EnqueuePendingCompact;
+import io.argosy.broker.state.command.ExpirePendingOutcomes;
+import io.argosy.broker.state.command.ExtendTopicToGroup;
+import io.argosy.broker.state.command.FullLogPolicy;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.PublishBatch.ClientHash;
-import io.argosy.broker.state.command.PublishMulti;
-import io.argosy.broker.state.command.RaiseLevel;
-import io.argosy.broker.state.command.Release;
-import io.argosy.broker.state.command.ReleaseCompact;
+import io.argosy.broker.state.command.PublishMultiQueue;
+import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.ResolveDeletion;
-import io.argosy.broker.state.command.SpreadTopic;
+import io.argosy.broker.state.command.RetentionGracePeriod;
+import io.argosy.broker.state.command.StorePending;
+import io.argosy.broker.state.command.StorePendingCompact;
 import io.argosy.broker.state.command.TopicPermission;
 import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.state.command.TrimLog;
-import io.argosy.broker.state.command.Undo;
-import io.argosy.broker.state.command.Until;
-import io.argosy.broker.state.command.WhenFull;
-import io.argosy.broker.state.command.Withdraw;
+import io.argosy.broker.state.command.UndoWindow;
 import io.argosy.broker.state.feature.Feature;
-import io.argosy.broker.state.group.DeleteGroup;
-import io.argosy.broker.state.group.ForgetTopic;
-import io.argosy.broker.state.pending.WaitingMessage;
-import io.argosy.broker.state.pending.WaitingMessages;
+import io.argosy.broker.state.group.DeleteConsumerGroup;
+import io.argosy.broker.state.group.DeleteTopicProgress;
+import io.argosy.broker.state.pending.PendingMessage;
+import io.argosy.broker.state.pending.PendingMessageTable;
 import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.SystemProperties;
-import io.argosy.raft.Entry;
+import io.argosy.raft.LogEntry;
 import io.argosy.raft.RoleChange;
 import io.argosy.raft.sim.SimulatedMachine;
 import io.argosy.raft.sim.Workload;
@@ -132,16 +132,17 @@ final class BrokerWorkload implements Workload {
                 return new CreateTopic(operation, name, queues, retention).encode();
             }
             TopicSettings settings = new TopicSettings(
-                    Optional.of(WhenFull.DELETE_OLDEST),
+                    Optional.of(FullLogPolicy.DELETE_OLDEST),
                     Optional.of(retention),
                     Optional.empty(),
                     Optional.of(TopicPermission.READ_WRITE),
                     OptionalInt.of(queues),
                     OptionalInt.empty(),
                     changedMillis(operation));
-            List<SpreadTopic.Reader> readers = List.of(
-                    new SpreadTopic.Reader("g0", false, List.of()), new SpreadTopic.Reader("g1", true, List.of()));
-            return new SpreadTopic(operation, name, settings, readers).encode();
+            List<ExtendTopicToGroup.Subscriber> readers = List.of(
+                    new ExtendTopicToGroup.Subscriber("g0", false, List.of()),
+                    new ExtendTopicToGroup.Subscriber("g1", true, List.of()));
+            return new ExtendTopicToGroup(operation, name, settings, readers).encode();
         }
         if (dice < 8) {
             return new DeleteTopic(operation, "topic" + random.nextInt(TOPICS), random.nextInt(DAY_ENDS)).encode();
@@ -151,8 +152,8 @@ final class BrokerWorkload implements Workload {
         }
         if (dice == 10) {
             // Half of them bring the newest level: most runs have a part before it, and one after.
-            int level = Math.min(Feature.LEVEL_KNOWN, 1 + random.nextInt(2 * Feature.LEVEL_KNOWN));
-            return new RaiseLevel(operation, level).encode();
+            int level = Math.min(Feature.LEVEL_SUPPORTED, 1 + random.nextInt(2 * Feature.LEVEL_SUPPORTED));
+            return new RaiseFeatureLevel(operation, level).encode();
         }
         if (dice == 11) {
             return new ConfigureTopic(
@@ -160,7 +161,9 @@ final class BrokerWorkload implements Workload {
                             "topic" + random.nextInt(TOPICS),
                             new TopicSettings(
                                             Optional.of(
-                                                    random.nextBoolean() ? WhenFull.REFUSE : WhenFull.DELETE_OLDEST),
+                                                    random.nextBoolean()
+                                                            ? FullLogPolicy.REFUSE
+                                                            : FullLogPolicy.DELETE_OLDEST),
                                             Optional.of(Duration.ofSeconds(10 + random.nextInt(100)))
                                                     .filter(time -> random.nextBoolean()),
                                             Optional.of(random.nextBoolean() ? TopicType.FIFO : TopicType.NORMAL)
@@ -172,7 +175,7 @@ final class BrokerWorkload implements Workload {
                                                     : OptionalInt.empty(),
                                             OptionalInt.empty(),
                                             changedMillis(operation))
-                                    .keeping(oldRetention(operation)),
+                                    .withGrace(oldRetention(operation)),
                             operation % 3 == 0)
                     .encode();
         }
@@ -180,11 +183,11 @@ final class BrokerWorkload implements Workload {
             String group = "g" + random.nextInt(3);
             int number = random.nextInt(1000);
             return number % 2 == 0
-                    ? new DeleteGroup(operation, group, number, number % DAY_ENDS).encode()
-                    : new ForgetTopic(operation, group, 1 + number % 3).encode();
+                    ? new DeleteConsumerGroup(operation, group, number, number % DAY_ENDS).encode()
+                    : new DeleteTopicProgress(operation, group, 1 + number % 3).encode();
         }
         if (dice == 13) {
-            return new ConfigureGroup(
+            return new ConfigureConsumerGroup(
                             operation,
                             "g" + random.nextInt(3),
                             settings(random).ifAllFail(ifAllFail(operation)).changedAt(changedMillis(operation)),
@@ -231,8 +234,8 @@ final class BrokerWorkload implements Workload {
 
     /** Ids are guessed; some come back under another name, some in place of another one, some are gone for good. */
     private static ByteBuffer afterDeletion(long operation, SplittableRandom random) {
-        List<Undo.Step> steps = List.of(Undo.Step.values());
-        Undo.Step step = steps.get(random.nextInt(steps.size()));
+        List<UndoWindow.Action> steps = List.of(UndoWindow.Action.values());
+        UndoWindow.Action step = steps.get(random.nextInt(steps.size()));
         long untilMillis = 1L + random.nextInt(DAY_ENDS - 1);
         return random.nextInt(3) > 0
                 ? ResolveDeletion.ofTopic(
@@ -249,8 +252,10 @@ final class BrokerWorkload implements Workload {
     }
 
     /** At once, soon, and after the run. */
-    private static OldRetention oldRetention(long operation) {
-        return operation % 2 == 0 ? OldRetention.NONE : new OldRetention(operation + operation % 7 * 50, Duration.ZERO);
+    private static RetentionGracePeriod oldRetention(long operation) {
+        return operation % 2 == 0
+                ? RetentionGracePeriod.NONE
+                : new RetentionGracePeriod(operation + operation % 7 * 50, Duration.ZERO);
     }
 
     /** Older and newer ones, equal ones, and none. */
@@ -258,18 +263,19 @@ final class BrokerWorkload implements Workload {
         return operation % 5 * (operation / 100);
     }
 
-    private static Optional<GroupSettings.IfAllFail> ifAllFail(long operation) {
-        GroupSettings.IfAllFail[] all = GroupSettings.IfAllFail.values();
+    private static Optional<ConsumerGroupSettings.AllFailPolicy> ifAllFail(long operation) {
+        ConsumerGroupSettings.AllFailPolicy[] all = ConsumerGroupSettings.AllFailPolicy.values();
         return operation % 7 < all.length ? Optional.of(all[(int) (operation % 7)]) : Optional.empty();
     }
 
-    private static GroupSettings settings(SplittableRandom random) {
-        return new GroupSettings(
+    private static ConsumerGroupSettings settings(SplittableRandom random) {
+        return new ConsumerGroupSettings(
                 Optional.of(random.nextInt(4)).filter(some -> random.nextBoolean()),
                 Optional.of(random.nextBoolean() ? List.<Duration>of() : List.of(Duration.ofSeconds(random.nextInt(9))))
                         .filter(some -> random.nextBoolean()),
-                Optional.of(GroupSettings.Start.LATEST).filter(some -> random.nextBoolean()),
-                Optional.of(new GroupSettings.Pause(random.nextInt(3), "why")).filter(some -> random.nextBoolean()));
+                Optional.of(ConsumerGroupSettings.StartPosition.LATEST).filter(some -> random.nextBoolean()),
+                Optional.of(new ConsumerGroupSettings.Pause(random.nextInt(3), "why"))
+                        .filter(some -> random.nextBoolean()));
     }
 
     /** The leases of {@link Consumers} have few nonces: many of these hold, and some come again. */
@@ -278,9 +284,9 @@ final class BrokerWorkload implements Workload {
                 .setBody(ByteString.copyFrom(new byte[1 + random.nextInt(20)]))
                 .build()
                 .toByteArray();
-        return new Release(
+        return new ConditionalEnqueue(
                         operation,
-                        new Release.Settled(
+                        new ConditionalEnqueue.LeasedMessage(
                                 "g" + random.nextInt(2),
                                 1 + random.nextInt(10),
                                 random.nextInt(2),
@@ -302,7 +308,7 @@ final class BrokerWorkload implements Workload {
     private static ByteBuffer together(long operation, SplittableRandom random) {
         int count = 1 + random.nextInt(3);
         List<ByteString> messages = new ArrayList<>();
-        List<Release.Place> places = new ArrayList<>();
+        List<ConditionalEnqueue.QueueTarget> places = new ArrayList<>();
         for (int i = 0; i < count; i++) {
             messages.add(Message.newBuilder()
                     .setSystemProperties(SystemProperties.newBuilder()
@@ -310,7 +316,7 @@ final class BrokerWorkload implements Workload {
                             .setMessageGroup(random.nextBoolean() ? "" : "group" + random.nextInt(3)))
                     .build()
                     .toByteString());
-            places.add(new Release.Place(1 + random.nextInt(10), random.nextInt(3), 1));
+            places.add(new ConditionalEnqueue.QueueTarget(1 + random.nextInt(10), random.nextInt(3), 1));
         }
         PublishBatch.Builder batch = new PublishBatch.Builder(
                 1,
@@ -320,23 +326,24 @@ final class BrokerWorkload implements Workload {
                 count,
                 messages.stream().mapToInt(ByteString::size).sum());
         messages.forEach(message -> batch.add(message.asReadOnlyByteBuffer(), 0, message.size(), random.nextInt(3)));
-        List<Release.Settled> settled = random.nextBoolean()
+        List<ConditionalEnqueue.LeasedMessage> settled = random.nextBoolean()
                 ? List.of()
-                : List.of(new Release.Settled(
+                : List.of(new ConditionalEnqueue.LeasedMessage(
                         "g" + random.nextInt(2),
                         1 + random.nextInt(10),
                         random.nextInt(2),
                         Consumers.offset(operation, random),
                         random.nextInt(Consumers.NONCES)));
-        return new Release(operation, new Release.Together(places, settled), batch.build()).encode();
+        return new ConditionalEnqueue(operation, new ConditionalEnqueue.AtomicSend(places, settled), batch.build())
+                .encode();
     }
 
     /** Messages that wait, and what becomes of them: most tickets are those that the furthest replica knows. */
     private ByteBuffer waiting(long operation, SplittableRandom random) {
-        WaitingMessages waiting = Collections.max(machines, Comparator.comparingLong(Machine::appliedIndex))
+        PendingMessageTable waiting = Collections.max(machines, Comparator.comparingLong(Machine::appliedIndex))
                 .state
-                .waiting();
-        List<Long> known = new ArrayList<>(List.of(WaitingMessage.ticket(operation, 0)));
+                .pending();
+        List<Long> known = new ArrayList<>(List.of(PendingMessage.ticket(operation, 0)));
         waiting.scanHalves(0, Long.MAX_VALUE, due -> known.add(due.ticket()));
         waiting.scan(0, Long.MAX_VALUE, due -> known.add(due.ticket()));
         if (operation % 3 == 0) {
@@ -360,32 +367,37 @@ final class BrokerWorkload implements Workload {
             numbers.add(known.get(random.nextInt(known.size())));
         }
         return switch (random.nextInt(8)) {
-            case 0, 1, 2 -> new Hold(operation, untils(operation, count, random), batch.build()).encode();
-            case 3, 4 -> new Release(operation, new Release.Due(numbers), batch.build()).encode();
-            case 5 -> new Forget(operation, numbers).encode();
+            case 0, 1, 2 -> new StorePending(operation, untils(operation, count, random), batch.build()).encode();
+            case 3, 4 ->
+                new ConditionalEnqueue(operation, new ConditionalEnqueue.PendingDue(numbers), batch.build()).encode();
+            case 5 -> new ExpirePendingOutcomes(operation, numbers).encode();
             case 6 ->
-                new Keep(
+                new CopyPendingToStore(
                                 operation,
                                 numbers.stream()
-                                        .map(ticket -> new Keep.Message(ticket, 1, ByteBuffer.allocate(8)))
+                                        .map(ticket ->
+                                                new CopyPendingToStore.Message(ticket, 1, ByteBuffer.allocate(8)))
                                         .toList())
                         .encode();
             default -> {
                 int topicId = waiting.find(numbers.get(0))
-                        .map(WaitingMessage::topicId)
+                        .map(PendingMessage::topicId)
                         .orElse(1);
-                yield new Withdraw(operation, numbers.get(0), topicId + random.nextInt(5) / 4).encode();
+                yield new CancelPendingMessage(operation, numbers.get(0), topicId + random.nextInt(5) / 4).encode();
             }
         };
     }
 
     /** Half messages, delayed ones that are due at about the same time, or anything. */
-    private static List<Until> untils(long operation, int count, SplittableRandom random) {
+    private static List<EnqueueCondition> untils(long operation, int count, SplittableRandom random) {
         int kind = random.nextInt(3);
-        List<Until> untils = new ArrayList<>();
+        List<EnqueueCondition> untils = new ArrayList<>();
         for (int i = 0; i < count; i++) {
             boolean half = kind == 0 || (kind == 2 && random.nextBoolean());
-            untils.add(half ? new Until.Commit() : new Until.Time(operation + random.nextInt(kind == 1 ? 5 : 5000)));
+            untils.add(
+                    half
+                            ? new EnqueueCondition.Commit()
+                            : new EnqueueCondition.Time(operation + random.nextInt(kind == 1 ? 5 : 5000)));
         }
         return untils;
     }
@@ -399,8 +411,8 @@ final class BrokerWorkload implements Workload {
         byte[] sent = CompactBatches.waiting(10 + random.nextInt(3), random.nextInt(3), 1 + operation / 50, times);
         CompactBatch batch = CompactBatch.of(CompactBatches.command(sent, operation, 1 + random.nextInt(10)));
         return random.nextBoolean()
-                ? new HoldCompact(operation, "user", "topic", batch).encode()
-                : new ReleaseCompact(operation, ticket, batch).encode();
+                ? new StorePendingCompact(operation, "user", "topic", batch).encode()
+                : new EnqueuePendingCompact(operation, ticket, batch).encode();
     }
 
     /** Few producers and numbers that hardly rise: some batches come again, some come late. */
@@ -427,7 +439,7 @@ final class BrokerWorkload implements Workload {
                 .limit(1 + random.nextInt(4))
                 .map(batch -> CompactBatch.of(CompactBatches.command(batch, operation, topicId)))
                 .toList();
-        return new PublishMulti(operation, batches).encode();
+        return new PublishMultiQueue(operation, batches).encode();
     }
 
     @Override
@@ -467,7 +479,7 @@ final class BrokerWorkload implements Workload {
         public long stateHash() {
             QueueIndex queues = state.queues();
             long hash = state.machine().entryTimeMillis() * 31 + Consumers.hashOf(state.progress());
-            hash = hash * 31 + state.features().inForce();
+            hash = hash * 31 + state.features().current();
             hash = (hash * 31 + queues.trimIndex()) * 31 + hashOfWhatWaits();
             hash = hash * 31 + state.progress().deleted().hashCode();
             for (TopicView topic : Stream.concat(
@@ -488,7 +500,7 @@ final class BrokerWorkload implements Workload {
 
         /** Of its rows, to the byte. */
         private long hashOfWhatWaits() {
-            long[] hash = {state.waiting().totals().hashCode()};
+            long[] hash = {state.pending().totals().hashCode()};
             store.scan(StateStore.Family.META, new byte[] {1}, new byte[] {6}, (key, value) -> {
                 hash[0] = (hash[0] * 31 + Arrays.hashCode(key)) * 31 + Arrays.hashCode(value);
                 return true;
@@ -502,7 +514,7 @@ final class BrokerWorkload implements Workload {
         }
 
         @Override
-        public void apply(List<Entry> entries) {
+        public void apply(List<LogEntry> entries) {
             state.machine().apply(entries);
         }
 

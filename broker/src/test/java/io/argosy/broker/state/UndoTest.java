@@ -5,52 +5,52 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.argosy.broker.LeaderUnderTest;
 import io.argosy.broker.leader.publish.CompactBatches;
-import io.argosy.broker.leader.retention.DeletionsDue;
+import io.argosy.broker.leader.retention.DeletedResourcePurger;
+import io.argosy.broker.state.command.BrokerGroupStage;
 import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.ConditionalEnqueue;
 import io.argosy.broker.state.command.ConfigureBrokerGroup;
-import io.argosy.broker.state.command.ConfigureGroup;
+import io.argosy.broker.state.command.ConfigureConsumerGroup;
 import io.argosy.broker.state.command.ConfigureTopic;
+import io.argosy.broker.state.command.ConsumerGroupSettings;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
-import io.argosy.broker.state.command.GroupSettings;
-import io.argosy.broker.state.command.Hold;
-import io.argosy.broker.state.command.HoldCompact;
-import io.argosy.broker.state.command.OldRetention;
+import io.argosy.broker.state.command.EnqueueCondition;
+import io.argosy.broker.state.command.EnqueuePendingCompact;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.PublishBatch.ClientHash;
-import io.argosy.broker.state.command.RaiseLevel;
-import io.argosy.broker.state.command.Release;
-import io.argosy.broker.state.command.ReleaseCompact;
+import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.ResolveDeletion;
-import io.argosy.broker.state.command.Stage;
+import io.argosy.broker.state.command.RetentionGracePeriod;
+import io.argosy.broker.state.command.StorePending;
+import io.argosy.broker.state.command.StorePendingCompact;
 import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.command.TrimLog;
-import io.argosy.broker.state.command.Undo;
-import io.argosy.broker.state.command.Undo.Result;
-import io.argosy.broker.state.command.Undo.Step;
-import io.argosy.broker.state.command.Until;
+import io.argosy.broker.state.command.UndoWindow;
+import io.argosy.broker.state.command.UndoWindow.Action;
+import io.argosy.broker.state.command.UndoWindow.Result;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.group.ConsumeCommand;
 import io.argosy.broker.state.group.ConsumeCommand.QueueChange;
-import io.argosy.broker.state.group.DeleteGroup;
-import io.argosy.broker.state.group.GroupViews.QueueView;
+import io.argosy.broker.state.group.ConsumerGroupViews.QueueView;
+import io.argosy.broker.state.group.DeleteConsumerGroup;
+import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.group.Lease;
 import io.argosy.broker.state.group.ProgressChange;
-import io.argosy.broker.state.group.QueueRef;
-import io.argosy.broker.state.pending.WaitingMessage;
-import io.argosy.broker.state.release.ReleaseApplier;
-import io.argosy.broker.state.settings.ChangedSettings;
+import io.argosy.broker.state.pending.PendingMessage;
+import io.argosy.broker.state.release.ConditionalEnqueueApplier;
+import io.argosy.broker.state.settings.SettingsSyncView;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.broker.state.store.StateStore.Family;
+import io.argosy.broker.state.topic.TopicCatalog.Change;
+import io.argosy.broker.state.topic.TopicCommandOutcome;
 import io.argosy.broker.state.topic.TopicLimits;
-import io.argosy.broker.state.topic.TopicOutcome;
 import io.argosy.broker.state.topic.TopicTable;
 import io.argosy.broker.state.topic.TopicView;
-import io.argosy.broker.state.topic.Topics.Change;
-import io.argosy.raft.Entry;
+import io.argosy.raft.LogEntry;
 import io.argosy.wire.batch.CompactBatch;
 import io.argosy.wire.batch.CompactBatchBuilder;
-import io.argosy.wire.batch.CompactBatchBuilder.Labels;
+import io.argosy.wire.batch.CompactBatchBuilder.HeaderFields;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -69,7 +69,7 @@ final class UndoTest {
 
     private static final long NOW = 1_700_000_000_000L;
     private static final long MINUTE = 60_000;
-    private static final long UNTIL = NOW + Undo.DELETION.toMillis();
+    private static final long UNTIL = NOW + UndoWindow.DELETION.toMillis();
     private static final Duration DAYS = Duration.ofDays(3);
     private static final int ORDERS = 1;
 
@@ -81,8 +81,8 @@ final class UndoTest {
         create("orders", 1);
     }
 
-    private TopicOutcome create(String name, int queues) {
-        return leader.commit(new CreateTopic(NOW, name, queues, DAYS), TopicOutcome.class);
+    private TopicCommandOutcome create(String name, int queues) {
+        return leader.commit(new CreateTopic(NOW, name, queues, DAYS), TopicCommandOutcome.class);
     }
 
     /** From what is stored, without an entry that is applied again. */
@@ -101,7 +101,7 @@ final class UndoTest {
     }
 
     private void change(String group, int topicId, ProgressChange... changes) {
-        QueueRef queue = new QueueRef(group, topicId, 0);
+        GroupQueueKey queue = new GroupQueueKey(group, topicId, 0);
         leader.commit(new ConsumeCommand(
                 NOW,
                 List.of(group),
@@ -126,11 +126,11 @@ final class UndoTest {
         leader.commit(new DeleteTopic(NOW, topic, UNTIL));
     }
 
-    private Result topic(int id, Step step, String name) {
+    private Result topic(int id, Action step, String name) {
         return leader.commit(ResolveDeletion.ofTopic(NOW, id, step, UNTIL, NOW, name), Result.class);
     }
 
-    private Result group(int id, Step step, String name) {
+    private Result group(int id, Action step, String name) {
         return leader.commit(ResolveDeletion.ofGroup(NOW, id, step, UNTIL, 90, name), Result.class);
     }
 
@@ -142,15 +142,16 @@ final class UndoTest {
         return keys.size();
     }
 
-    private List<Long> hold(int count, Until until) {
-        long index = leader.commit(new Hold(NOW, Collections.nCopies(count, until), batch(ORDERS, count)));
+    private List<Long> hold(int count, EnqueueCondition until) {
+        long index = leader.commit(new StorePending(NOW, Collections.nCopies(count, until), batch(ORDERS, count)));
         return IntStream.range(0, count)
-                .mapToObj(i -> WaitingMessage.ticket(index, i))
+                .mapToObj(i -> PendingMessage.ticket(index, i))
                 .toList();
     }
 
     private void release(List<Long> tickets) {
-        leader.commit(new Release(NOW, new Release.Due(tickets), batch(ORDERS, tickets.size())));
+        leader.commit(
+                new ConditionalEnqueue(NOW, new ConditionalEnqueue.PendingDue(tickets), batch(ORDERS, tickets.size())));
     }
 
     @Test
@@ -160,8 +161,8 @@ final class UndoTest {
         }
         read("billing", 50_000);
         read("shipping", 40_000);
-        List<Long> delayed = hold(50, new Until.Time(NOW));
-        List<Long> open = hold(5, new Until.Commit());
+        List<Long> delayed = hold(50, new EnqueueCondition.Time(NOW));
+        List<Long> open = hold(5, new EnqueueCondition.Commit());
 
         delete("orders");
         restart();
@@ -169,14 +170,14 @@ final class UndoTest {
         assertThat(leader.topics.all()).isEmpty();
         assertThat(leader.topics.topic(ORDERS)).isEmpty();
         assertThat(leader.progress.group("billing").orElseThrow().queues()).isEmpty();
-        assertThat(leader.progress.hadWhatIsStored("billing")).isTrue();
+        assertThat(leader.progress.consumedRetained("billing")).isTrue();
 
         leader.commit(batch(ORDERS, 7)); // Refused.
         change("billing", ORDERS, new ProgressChange.Acked(50_000, 10)); // Was under way.
         release(delayed.subList(0, 30));
         release(open.subList(0, 2));
         restart();
-        assertThat(topic(ORDERS, Step.BACK, "orders")).isEqualTo(Result.DONE);
+        assertThat(topic(ORDERS, Action.BACK, "orders")).isEqualTo(Result.DONE);
         release(delayed);
         release(open);
         restart();
@@ -190,14 +191,14 @@ final class UndoTest {
 
     @Test
     void aBatchThatIsCommittedWhileItsTopicIsDeletedComesBackWithIt() {
-        leader.commit(new RaiseLevel(NOW, Feature.LEVEL_KNOWN));
+        leader.commit(new RaiseFeatureLevel(NOW, Feature.LEVEL_SUPPORTED));
         CompactBatch batch =
                 CompactBatch.of(CompactBatches.command(CompactBatches.waiting(9, 0, 1, 0, 0, 0), NOW, ORDERS));
-        long first = WaitingMessage.ticket(leader.commit(new HoldCompact(NOW, "", "orders", batch)), 0);
+        long first = PendingMessage.ticket(leader.commit(new StorePendingCompact(NOW, "", "orders", batch)), 0);
 
         delete("orders");
-        leader.commit(new ReleaseCompact(NOW, first, batch));
-        topic(ORDERS, Step.BACK, "orders");
+        leader.commit(new EnqueuePendingCompact(NOW, first, batch));
+        topic(ORDERS, Action.BACK, "orders");
 
         assertThat(leader.messages(ORDERS, 0)).hasSize(3);
     }
@@ -211,13 +212,13 @@ final class UndoTest {
         List<Change> heard = new ArrayList<>();
         leader.topics.onChange(heard::add);
 
-        assertThat(topic(ORDERS, Step.BACK, "orders")).isEqualTo(Result.NAME_TAKEN);
-        assertThat(topic(ORDERS, Step.REPLACE, "orders")).isEqualTo(Result.DONE);
-        assertThat(topic(ORDERS, Step.REPLACE, "orders")).as("repeated").isEqualTo(Result.DONE);
+        assertThat(topic(ORDERS, Action.BACK, "orders")).isEqualTo(Result.NAME_TAKEN);
+        assertThat(topic(ORDERS, Action.REPLACE, "orders")).isEqualTo(Result.DONE);
+        assertThat(topic(ORDERS, Action.REPLACE, "orders")).as("repeated").isEqualTo(Result.DONE);
 
         assertThat(heard).hasExactlyElementsOfTypes(Change.Deleted.class, Change.Created.class);
         restart();
-        assertThat(topic(2, Step.BACK, "orders-new")).isEqualTo(Result.DONE);
+        assertThat(topic(2, Action.BACK, "orders-new")).isEqualTo(Result.DONE);
         restart();
         assertThat(leader.topics.all())
                 .extracting(topic -> topic.name() + " " + messages(topic.topicId()))
@@ -238,11 +239,11 @@ final class UndoTest {
                 new ProgressChange.Leased(1, 1, asked));
 
         delete("orders");
-        topic(ORDERS, Step.BACK, "orders");
+        topic(ORDERS, Action.BACK, "orders");
         restart();
 
         assertThat(leader.progress
-                        .copyOf(new QueueRef("billing", ORDERS, 0))
+                        .copyOf(new GroupQueueKey("billing", ORDERS, 0))
                         .orElseThrow()
                         .leases()
                         .values())
@@ -251,15 +252,15 @@ final class UndoTest {
 
     @Test
     void theFirstBatchToANewNameIsNoRepetitionOfTheFirstToTheOldOne() {
-        leader.commit(new RaiseLevel(NOW, Feature.LEVEL_KNOWN));
+        leader.commit(new RaiseFeatureLevel(NOW, Feature.LEVEL_SUPPORTED));
         ByteBuffer first = CompactBatches.command(CompactBatches.batch(7, 0, 1, "a"), NOW, ORDERS);
-        leader.raft.propose(first, Entry.crcOf(first), result -> {});
+        leader.raft.propose(first, LogEntry.crcOf(first), result -> {});
         delete("orders");
-        topic(ORDERS, Step.BACK, "old-orders");
+        topic(ORDERS, Action.BACK, "old-orders");
         restart();
 
         ByteBuffer next = CompactBatches.command(CompactBatches.batch(7, 0, 1, "b"), NOW, ORDERS);
-        leader.raft.propose(next, Entry.crcOf(next), result -> {});
+        leader.raft.propose(next, LogEntry.crcOf(next), result -> {});
 
         assertThat(messages(ORDERS)).isEqualTo(2);
     }
@@ -268,14 +269,14 @@ final class UndoTest {
     @ParameterizedTest
     @CsvSource({"9, 2", "10, 1"})
     void aBatchThatIsRepeatedAfterItsTopicCameBackIsStoredOnce(int level, int stored) {
-        leader.commit(new RaiseLevel(NOW, level));
+        leader.commit(new RaiseFeatureLevel(NOW, level));
         ByteBuffer batch = CompactBatches.command(CompactBatches.batch(7, 0, 1, "a"), NOW, ORDERS);
-        leader.raft.propose(batch.duplicate(), Entry.crcOf(batch), result -> {});
+        leader.raft.propose(batch.duplicate(), LogEntry.crcOf(batch), result -> {});
         delete("orders");
-        topic(ORDERS, Step.BACK, "orders");
+        topic(ORDERS, Action.BACK, "orders");
         restart();
 
-        leader.raft.propose(batch.duplicate(), Entry.crcOf(batch), result -> {});
+        leader.raft.propose(batch.duplicate(), LogEntry.crcOf(batch), result -> {});
 
         assertThat(messages(ORDERS)).isEqualTo(stored);
     }
@@ -284,10 +285,10 @@ final class UndoTest {
     @ParameterizedTest
     @CsvSource({"9, 1", "10, 1", "10, 5"})
     void aProducerThatCountsFromOneAgainLosesNothing(int level, int lastSequence) {
-        leader.commit(new RaiseLevel(NOW, level));
+        leader.commit(new RaiseFeatureLevel(NOW, level));
         send(lastSequence, Integer.MAX_VALUE);
         delete("orders");
-        topic(ORDERS, Step.BACK, "orders");
+        topic(ORDERS, Action.BACK, "orders");
         restart();
 
         send(1, Integer.MIN_VALUE);
@@ -298,11 +299,11 @@ final class UndoTest {
 
     @Test
     void whatWasRememberedBelowLevelTenIsForgottenAtTheReturn() {
-        leader.commit(new RaiseLevel(NOW, 9));
+        leader.commit(new RaiseFeatureLevel(NOW, 9));
         send(1, 100);
-        leader.commit(new RaiseLevel(NOW, 10));
+        leader.commit(new RaiseFeatureLevel(NOW, 10));
         delete("orders");
-        topic(ORDERS, Step.BACK, "orders");
+        topic(ORDERS, Action.BACK, "orders");
 
         send(1, 200);
 
@@ -312,7 +313,7 @@ final class UndoTest {
     /** A batch that comes from a broker group that is down has a new sequence number, and its old ids. */
     @Test
     void aLateCopyIsKnownBehindABatchWithOlderIds() {
-        leader.commit(new RaiseLevel(NOW, Feature.LEVEL_KNOWN));
+        leader.commit(new RaiseFeatureLevel(NOW, Feature.LEVEL_SUPPORTED));
         send(5, 200);
         send(6, 100);
         restart();
@@ -326,17 +327,17 @@ final class UndoTest {
     private void send(long sequence, int idCounter) {
         CompactBatchBuilder batch = new CompactBatchBuilder(new byte[8], "there");
         batch.add(ByteBuffer.allocate(1));
-        byte[] sealed = ByteString.copyFrom(batch.seal(new Labels(0, 7, sequence, NOW, 1, idCounter))
+        byte[] sealed = ByteString.copyFrom(batch.seal(new HeaderFields(0, 7, sequence, NOW, 1, idCounter))
                         .toByteBuffer())
                 .toByteArray();
         ByteBuffer command = CompactBatches.command(sealed, NOW, ORDERS);
-        leader.raft.propose(command, Entry.crcOf(command), result -> {});
+        leader.raft.propose(command, LogEntry.crcOf(command), result -> {});
     }
 
     @Test
     void aReadThatWasUnderWayDoesNotTakeTheMessagesOfADeletedTopicForUnreadable() {
         ByteBuffer batch = CompactBatches.command(CompactBatches.batch(7, 0, 1, "a"), NOW, ORDERS);
-        leader.raft.propose(batch, Entry.crcOf(batch), result -> {});
+        leader.raft.propose(batch, LogEntry.crcOf(batch), result -> {});
 
         delete("orders");
 
@@ -352,9 +353,11 @@ final class UndoTest {
                 new ProgressChange.Opened(0),
                 new ProgressChange.Leased(0, 1, new Lease(1, 9, 5, "c", 0, false)));
         delete("letters");
-        Release letter = new Release(NOW, new Release.Settled("billing", ORDERS, 0, 0, 5), batch(2, 1));
+        ConditionalEnqueue letter = new ConditionalEnqueue(
+                NOW, new ConditionalEnqueue.LeasedMessage("billing", ORDERS, 0, 0, 5), batch(2, 1));
 
-        assertThat(leader.commit(letter, ReleaseApplier.Outcome.class)).isEqualTo(ReleaseApplier.Outcome.NO_SUCH_QUEUE);
+        assertThat(leader.commit(letter, ConditionalEnqueueApplier.Outcome.class))
+                .isEqualTo(ConditionalEnqueueApplier.Outcome.NO_SUCH_QUEUE);
         assertThat(messages(2)).isZero();
     }
 
@@ -376,9 +379,10 @@ final class UndoTest {
         leader.commit(batch(ORDERS, 5));
         read("billing", 2);
         delete("orders");
-        leader.commit(new DeleteGroup(NOW, "billing", 7, UNTIL));
+        leader.commit(new DeleteConsumerGroup(NOW, "billing", 7, UNTIL));
         boolean[] leads = {true};
-        DeletionsDue due = new DeletionsDue(leader.state, leader.proposals, () -> leads[0], leader.clock);
+        DeletedResourcePurger due =
+                new DeletedResourcePurger(leader.state, leader.proposals, () -> leads[0], leader.clock);
 
         leader.nowMillis.set(UNTIL - MINUTE);
         due.check();
@@ -392,20 +396,20 @@ final class UndoTest {
         due.check();
         assertThat(rows(Family.TOPICS, Family.QUEUE_INDEX, Family.GROUPS, Family.PROGRESS))
                 .isZero();
-        assertThat(topic(ORDERS, Step.BACK, "orders")).isEqualTo(Result.MISSING);
-        assertThat(group(1, Step.BACK, "billing")).isEqualTo(Result.MISSING);
+        assertThat(topic(ORDERS, Action.BACK, "orders")).isEqualTo(Result.MISSING);
+        assertThat(group(1, Action.BACK, "billing")).isEqualTo(Result.MISSING);
     }
 
     @Test
     void theEndOfADayThatComesLateEndsNeitherWhatIsBackNorALaterDeletion() {
         read("billing", 1);
-        assertThat(topic(ORDERS, Step.GONE, "")).isEqualTo(Result.MISSING);
-        assertThat(group(1, Step.GONE, "")).isEqualTo(Result.MISSING);
+        assertThat(topic(ORDERS, Action.GONE, "")).isEqualTo(Result.MISSING);
+        assertThat(group(1, Action.GONE, "")).isEqualTo(Result.MISSING);
         leader.commit(new DeleteTopic(NOW, "orders", UNTIL + 1));
-        leader.commit(new DeleteGroup(NOW, "billing", 7, UNTIL + 1));
+        leader.commit(new DeleteConsumerGroup(NOW, "billing", 7, UNTIL + 1));
 
-        assertThat(topic(ORDERS, Step.GONE, "")).isEqualTo(Result.MISSING);
-        assertThat(group(1, Step.GONE, "")).isEqualTo(Result.MISSING);
+        assertThat(topic(ORDERS, Action.GONE, "")).isEqualTo(Result.MISSING);
+        assertThat(group(1, Action.GONE, "")).isEqualTo(Result.MISSING);
         assertThat(leader.topics.deleted()).hasSize(1);
         assertThat(leader.progress.deleted()).hasSize(1);
     }
@@ -419,12 +423,12 @@ final class UndoTest {
         }
         leader.commit(new DeleteTopic(NOW, "orders", UNTIL - 1));
 
-        assertThat(create("more", wide)).isInstanceOf(TopicOutcome.TooManyQueues.class);
+        assertThat(create("more", wide)).isInstanceOf(TopicCommandOutcome.TooManyQueues.class);
         assertThat(leader.topics.deleted()).hasSize(1);
 
         delete("wide0");
         delete("wide1");
-        assertThat(create("more", wide)).isInstanceOf(TopicOutcome.Created.class);
+        assertThat(create("more", wide)).isInstanceOf(TopicCommandOutcome.Created.class);
         restart();
         assertThat(leader.topics.deleted()).extracting(TopicView::name).containsExactly("wide1");
     }
@@ -432,19 +436,19 @@ final class UndoTest {
     @Test
     void nothingComesBackInABrokerGroupThatIsGone() {
         delete("orders");
-        long index = leader.commit(new ConfigureBrokerGroup(NOW, Stage.LEAVING, 0));
-        leader.commit(new ConfigureBrokerGroup(NOW, Stage.GONE, index));
+        long index = leader.commit(new ConfigureBrokerGroup(NOW, BrokerGroupStage.LEAVING, 0));
+        leader.commit(new ConfigureBrokerGroup(NOW, BrokerGroupStage.GONE, index));
 
-        assertThat(topic(ORDERS, Step.BACK, "orders")).isEqualTo(Result.MISSING);
+        assertThat(topic(ORDERS, Action.BACK, "orders")).isEqualTo(Result.MISSING);
     }
 
     @Test
     void onlySoManyDeletionsAreKept() {
-        for (int i = 0; i <= Undo.DELETED_MAX; i++) {
+        for (int i = 0; i <= UndoWindow.DELETED_MAX; i++) {
             create("t", 1);
             leader.commit(new DeleteTopic(NOW, "t", UNTIL + i));
             change("g", ORDERS);
-            leader.commit(new DeleteGroup(NOW, "g", 7, UNTIL + i));
+            leader.commit(new DeleteConsumerGroup(NOW, "g", 7, UNTIL + i));
         }
 
         assertThat(leader.topics
@@ -453,13 +457,13 @@ final class UndoTest {
                         .min())
                 .hasValue(UNTIL + 1);
         assertThat(leader.progress.deleted().get(0).untilMillis()).isEqualTo(UNTIL + 1);
-        assertThat(rows(Family.GROUPS)).isEqualTo(Undo.DELETED_MAX);
+        assertThat(rows(Family.GROUPS)).isEqualTo(UndoWindow.DELETED_MAX);
     }
 
     private void attempts(String group, int number, long changedMillis) {
-        GroupSettings settings =
-                new GroupSettings(Optional.of(number), Optional.empty(), Optional.empty(), Optional.empty());
-        leader.commit(new ConfigureGroup(NOW, group, settings.changedAt(changedMillis)));
+        ConsumerGroupSettings settings =
+                new ConsumerGroupSettings(Optional.of(number), Optional.empty(), Optional.empty(), Optional.empty());
+        leader.commit(new ConfigureConsumerGroup(NOW, group, settings.changedAt(changedMillis)));
     }
 
     @Test
@@ -467,25 +471,25 @@ final class UndoTest {
         leader.commit(batch(ORDERS, 10));
         read("billing", 6);
         attempts("billing", 3, NOW - 5);
-        leader.commit(new DeleteGroup(NOW, "billing", 7, UNTIL));
+        leader.commit(new DeleteConsumerGroup(NOW, "billing", 7, UNTIL));
         restart();
         assertThat(leader.progress.groups()).isEmpty();
         assertThat(leader.progress.unread(ORDERS)).as("it holds no log").isEmpty();
         read("billing", 1);
         attempts("billing", 9, NOW + 5);
-        GroupSettings ofTheOther = leader.progress.settings("billing");
+        ConsumerGroupSettings ofTheOther = leader.progress.settings("billing");
 
-        assertThat(group(1, Step.BACK, "billing")).isEqualTo(Result.NAME_TAKEN);
-        assertThat(group(1, Step.REPLACE, "billing")).isEqualTo(Result.DONE);
-        assertThat(group(1, Step.REPLACE, "billing")).as("repeated").isEqualTo(Result.DONE);
+        assertThat(group(1, Action.BACK, "billing")).isEqualTo(Result.NAME_TAKEN);
+        assertThat(group(1, Action.REPLACE, "billing")).isEqualTo(Result.DONE);
+        assertThat(group(1, Action.REPLACE, "billing")).as("repeated").isEqualTo(Result.DONE);
         restart();
-        assertThat(group(2, Step.BACK, "billing-new")).isEqualTo(Result.DONE);
+        assertThat(group(2, Action.BACK, "billing-new")).isEqualTo(Result.DONE);
         restart();
 
         assertThat(lag("billing")).isEqualTo(4);
         assertThat(lag("billing-new")).isEqualTo(9);
         assertThat(leader.progress.settings("billing").attempts()).contains(3);
-        assertThat(leader.progress.wants("billing", ofTheOther, NOW))
+        assertThat(leader.progress.shouldCopy("billing", ofTheOther, NOW))
                 .as("from a broker group that still has the other one")
                 .isFalse();
         assertThat(leader.progress.handlesFrom("billing")).isEqualTo(90);
@@ -495,7 +499,7 @@ final class UndoTest {
     @Test
     void aDeletedGroupForgetsATopicThatIsGoneForGood() {
         read("billing", 6);
-        leader.commit(new DeleteGroup(NOW, "billing", 7, UNTIL));
+        leader.commit(new DeleteConsumerGroup(NOW, "billing", 7, UNTIL));
 
         leader.commit(new DeleteTopic(NOW, "orders"));
 
@@ -506,7 +510,8 @@ final class UndoTest {
     private void keepFor(Duration retention, long afterMinutes) {
         long now = NOW + afterMinutes * MINUTE;
         TopicSettings settings = new TopicSettings(Optional.empty(), Optional.of(retention));
-        leader.commit(new ConfigureTopic(now, "orders", settings.changedAt(now).keeping(OldRetention.forAnHour(now))));
+        leader.commit(new ConfigureTopic(
+                now, "orders", settings.changedAt(now).withGrace(RetentionGracePeriod.forAnHour(now))));
     }
 
     private long messagesAfterTrim(long afterMinutes) {
@@ -563,19 +568,19 @@ final class UndoTest {
         LeaderUnderTest other = new LeaderUnderTest(new InMemoryStateStore());
         other.commit(new CreateTopic(NOW, "orders", 1, DAYS));
         keepFor(Duration.ofHours(1), 0);
-        ByteBuffer copy = new ChangedSettings(leader.topics, leader.progress)
+        ByteBuffer copy = new SettingsSyncView(leader.topics, leader.progress)
                 .page("")
                 .copies()
                 .get(0)
                 .encode();
-        ChangedSettings theirs = new ChangedSettings(other.topics, other.progress);
+        SettingsSyncView theirs = new SettingsSyncView(other.topics, other.progress);
 
-        other.commit(theirs.news(copy, NOW + 300 * MINUTE).orElseThrow());
+        other.commit(theirs.toLocalCommand(copy, NOW + 300 * MINUTE).orElseThrow());
 
         TopicView copied = other.topics.topic("orders").orElseThrow();
         assertThat(copied.retentionAt(NOW + 359 * MINUTE)).isEqualTo(DAYS);
         assertThat(copied.retentionAt(NOW + 360 * MINUTE)).hasHours(1);
-        assertThat(theirs.news(copy, NOW + 301 * MINUTE)).isEmpty();
+        assertThat(theirs.toLocalCommand(copy, NOW + 301 * MINUTE)).isEmpty();
     }
 
     @Test
@@ -585,8 +590,8 @@ final class UndoTest {
         delete("orders");
         other.commit(new DeleteTopic(NOW, "orders", UNTIL));
 
-        topic(ORDERS, Step.REPLACE, "orders");
-        other.commit(ResolveDeletion.ofTopic(NOW + 5, ORDERS, Step.REPLACE, UNTIL, NOW, "orders"));
+        topic(ORDERS, Action.REPLACE, "orders");
+        other.commit(ResolveDeletion.ofTopic(NOW + 5, ORDERS, Action.REPLACE, UNTIL, NOW, "orders"));
 
         TopicSettings longer = leader.topics.topic("orders").orElseThrow().shared();
         TopicSettings shorter = other.topics.topic("orders").orElseThrow().shared();
@@ -596,15 +601,16 @@ final class UndoTest {
     @Test
     void commandsComeBackFromTheirBytesAndThoseForGoodAreOfTheFirstLayout() {
         DeleteTopic topic = new DeleteTopic(3, "Grüße", UNTIL);
-        DeleteGroup group = new DeleteGroup(3, "Grüße", 7, UNTIL);
-        ResolveDeletion topicBack = ResolveDeletion.ofTopic(3, 4, Step.REPLACE, UNTIL, 7, "Grüße");
-        ResolveDeletion groupBack = ResolveDeletion.ofGroup(3, 4, Step.REPLACE, UNTIL, 7, "Grüße");
+        DeleteConsumerGroup group = new DeleteConsumerGroup(3, "Grüße", 7, UNTIL);
+        ResolveDeletion topicBack = ResolveDeletion.ofTopic(3, 4, Action.REPLACE, UNTIL, 7, "Grüße");
+        ResolveDeletion groupBack = ResolveDeletion.ofGroup(3, 4, Action.REPLACE, UNTIL, 7, "Grüße");
 
         assertThat(DeleteTopic.decode(topic.encode())).isEqualTo(topic);
-        assertThat(DeleteGroup.decode(group.encode())).isEqualTo(group);
+        assertThat(DeleteConsumerGroup.decode(group.encode())).isEqualTo(group);
         assertThat(ResolveDeletion.decode(topicBack.encode())).isEqualTo(topicBack);
         assertThat(ResolveDeletion.decode(groupBack.encode())).isEqualTo(groupBack);
         assertThat(Command.versionOf(new DeleteTopic(3, "t").encode())).isOne();
-        assertThat(Command.versionOf(new DeleteGroup(3, "g", 7, 0).encode())).isOne();
+        assertThat(Command.versionOf(new DeleteConsumerGroup(3, "g", 7, 0).encode()))
+                .isOne();
     }
 }

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 
-/** Starts a regular broker with a disk and a clock into which {@link Trouble} can inject faults. */
+/** Starts a regular broker with a disk and a clock into which {@link FaultControlFile} can inject faults. */
 public final class FaultyBroker {
 
     /** The system property that, if true, makes the disk lose unsynced writes when the process is killed. */
@@ -38,10 +38,10 @@ public final class FaultyBroker {
 
     public static void main(String[] args) {
         List<String> words = Arrays.asList(args);
-        Trouble trouble = new Trouble(Path.of(words.get(words.indexOf("--config") + 1)));
+        FaultControlFile trouble = new FaultControlFile(Path.of(words.get(words.indexOf("--config") + 1)));
         Disk disk = new FileSystemDisk();
         if (Boolean.getBoolean(FORGETFUL)) {
-            disk = new ForgetfulDisk(disk, new Random());
+            disk = new PowerLossDisk(disk, new Random());
         }
         BrokerMain.run(args, new FaultyDisk(disk, trouble), new ShiftedClock(trouble));
     }

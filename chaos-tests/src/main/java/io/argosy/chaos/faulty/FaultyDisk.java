@@ -1,6 +1,6 @@
 package io.argosy.chaos.faulty;
 
-import io.argosy.chaos.faulty.Trouble.Kind;
+import io.argosy.chaos.faulty.FaultControlFile.FaultKind;
 import io.argosy.raft.storage.Disk;
 import io.argosy.raft.storage.DiskFullException;
 import io.argosy.raft.storage.ForwardingDisk;
@@ -11,51 +11,51 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * A disk that hangs, slows down, fails, fills up or becomes read-only, as set by {@link Trouble}. Needs no OS
+ * A disk that hangs, slows down, fails, fills up or becomes read-only, as set by {@link FaultControlFile}. Needs no OS
  * privileges.
  */
 final class FaultyDisk extends ForwardingDisk {
 
-    private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+    private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
-    private final Trouble trouble;
+    private final FaultControlFile fault;
 
-    FaultyDisk(Disk disk, Trouble trouble) {
+    FaultyDisk(Disk disk, FaultControlFile fault) {
         super(disk);
-        this.trouble = trouble;
+        this.fault = fault;
     }
 
     private void beforeSync() throws IOException {
-        Trouble.State now = trouble.now();
-        if (now.kind() == Kind.SLOW) {
-            trouble.feel();
+        FaultControlFile.ActiveFault now = fault.now();
+        if (now.kind() == FaultKind.SLOW) {
+            fault.markTriggered();
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(now.millis()));
-        } else if (now.kind() == Kind.ERROR) {
-            trouble.feel();
+        } else if (now.kind() == FaultKind.ERROR) {
+            fault.markTriggered();
             throw new IOException("Input/output error");
         }
-        while (trouble.now().kind() == Kind.HANG) {
-            trouble.feel();
-            LockSupport.parkNanos(LOOK_NANOS);
+        while (fault.now().kind() == FaultKind.HANG) {
+            fault.markTriggered();
+            LockSupport.parkNanos(POLL_NANOS);
         }
     }
 
     private void beforeWrite() throws IOException {
-        Kind kind = trouble.now().kind();
-        if (kind == Kind.FULL) {
-            trouble.feel();
+        FaultKind kind = fault.now().kind();
+        if (kind == FaultKind.FULL) {
+            fault.markTriggered();
             throw new DiskFullException("No space left on device");
         }
-        if (kind == Kind.READ_ONLY) {
-            trouble.feel();
+        if (kind == FaultKind.READ_ONLY) {
+            fault.markTriggered();
             throw new IOException("Read-only file system");
         }
     }
 
     @Override
-    public void createFolders(Path folder) throws IOException {
+    public void createDirectories(Path folder) throws IOException {
         beforeWrite();
-        super.createFolders(folder);
+        super.createDirectories(folder);
     }
 
     @Override
@@ -76,7 +76,7 @@ final class FaultyDisk extends ForwardingDisk {
      * Injects faults into operations that need no new space. These succeed on a full disk but fail on a read-only disk.
      */
     private void beforeCut() throws IOException {
-        if (trouble.now().kind() == Kind.READ_ONLY) {
+        if (fault.now().kind() == FaultKind.READ_ONLY) {
             beforeWrite();
         }
     }
@@ -88,15 +88,15 @@ final class FaultyDisk extends ForwardingDisk {
     }
 
     @Override
-    public void syncFolder(Path folder) throws IOException {
+    public void syncDirectory(Path folder) throws IOException {
         beforeSync();
-        super.syncFolder(folder);
+        super.syncDirectory(folder);
     }
 
     @Override
     public long usableBytes(Path folder) throws IOException {
-        if (trouble.now().kind() == Kind.FULL) {
-            trouble.feel();
+        if (fault.now().kind() == FaultKind.FULL) {
+            fault.markTriggered();
             return 0;
         }
         return super.usableBytes(folder);

@@ -1,21 +1,21 @@
 package io.argosy.chaos.faulty;
 
-import io.argosy.chaos.faulty.Trouble.Kind;
+import io.argosy.chaos.faulty.FaultControlFile.FaultKind;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.concurrent.TimeUnit;
 
-/** The system clock, shifted forward or back while {@link Trouble} specifies a clock fault. */
+/** The system clock, shifted forward or back while {@link FaultControlFile} specifies a clock fault. */
 final class ShiftedClock implements InstantSource {
 
-    private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+    private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-    private final Trouble trouble;
-    private long lookedNanos = System.nanoTime() - LOOK_NANOS;
+    private final FaultControlFile fault;
+    private long polledNanos = System.nanoTime() - POLL_NANOS;
     private long shiftMillis;
 
-    ShiftedClock(Trouble trouble) {
-        this.trouble = trouble;
+    ShiftedClock(FaultControlFile fault) {
+        this.fault = fault;
     }
 
     @Override
@@ -25,12 +25,12 @@ final class ShiftedClock implements InstantSource {
 
     private synchronized long shiftMillis() {
         long now = System.nanoTime();
-        if (now - lookedNanos >= LOOK_NANOS) {
-            lookedNanos = now;
-            Trouble.State state = trouble.now();
-            shiftMillis = state.kind() == Kind.CLOCK ? state.millis() : 0;
+        if (now - polledNanos >= POLL_NANOS) {
+            polledNanos = now;
+            FaultControlFile.ActiveFault state = fault.now();
+            shiftMillis = state.kind() == FaultKind.CLOCK ? state.millis() : 0;
             if (shiftMillis != 0) {
-                trouble.feel();
+                fault.markTriggered();
             }
         }
         return shiftMillis;

@@ -4,13 +4,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.argosy.chaos.Cluster;
-import io.argosy.chaos.Cluster.ScriptResult;
-import io.argosy.chaos.Folders;
-import io.argosy.chaos.NodeScripts;
-import io.argosy.chaos.OwnCluster;
-import io.argosy.chaos.Patience;
-import io.argosy.chaos.groups.Judge.Reader;
+import io.argosy.chaos.NodeJsClientScripts;
+import io.argosy.chaos.PollingWaiter;
+import io.argosy.chaos.ProcessCluster;
+import io.argosy.chaos.ProcessCluster.ScriptResult;
+import io.argosy.chaos.RunDirectories;
+import io.argosy.chaos.TestClusterOptions;
+import io.argosy.chaos.groups.BrokerGroupHistoryChecker.ConsumerType;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.Message;
 import io.argosy.client.Producer;
@@ -55,11 +55,11 @@ public final class GroupsRun implements Callable<Integer> {
     private final PrintStream out;
     private final long beganMillis = System.currentTimeMillis();
 
-    /** Failures other than those that {@link Judge} detects. */
+    /** Failures other than those that {@link BrokerGroupHistoryChecker} detects. */
     private final List<String> problems = new ArrayList<>();
 
     @Mixin
-    private OwnCluster own = new OwnCluster();
+    private TestClusterOptions own = new TestClusterOptions();
 
     @Option(
             names = "--seconds",
@@ -100,11 +100,11 @@ public final class GroupsRun implements Callable<Integer> {
     @Override
     public Integer call() throws Exception {
         Map<String, String> environment = Map.of("ARGOSY_JAVA_OPTS", "-XX:TieredStopAtLevel=1");
-        try (Cluster first = own.cluster(1, environment);
-                Cluster second = first.beside(NAMES.get(1))) {
+        try (ProcessCluster first = own.cluster(1, environment);
+                ProcessCluster second = first.additionalGroup(NAMES.get(1))) {
             Path folder = Files.createDirectories(first.folder().toAbsolutePath());
-            Folders.delete(folder.resolve("report.html"));
-            Folders.delete(folder.resolve("result.json"));
+            RunDirectories.delete(folder.resolve("report.html"));
+            RunDirectories.delete(folder.resolve("result.json"));
             out.printf(
                     Locale.ROOT,
                     "S15, two broker groups: one is killed whole, one is drained and removed%nseed %d, %d messages/s of each client%n",
@@ -112,98 +112,104 @@ public final class GroupsRun implements Callable<Integer> {
                     rate);
             first.start();
             second.script("start", "--nodes", "1", "--group", NAMES.get(1), "--beside", folder.toString());
-            first.argosy(patiently("topic", "create", Load.TOPIC, "--queues", "8", "--groups", "2"));
+            first.argosy(withTimeout("topic", "create", MixedClientWorkload.TOPIC, "--queues", "8", "--groups", "2"));
             return report(run(List.of(first, second), folder), folder) ? 0 : 1;
         }
     }
 
-    private Judge run(List<Cluster> groups, Path folder) throws Exception {
-        Cluster tools = groups.get(0);
-        Set<Reader> readers = EnumSet.allOf(Reader.class);
-        if (!Load.hasClassic(own.home())) {
-            readers.remove(Reader.CLASSIC);
-            say("SKIPPED: the classic client, whose libraries scripts/verify.sh fetches");
+    private BrokerGroupHistoryChecker run(List<ProcessCluster> groups, Path folder) throws Exception {
+        ProcessCluster tools = groups.get(0);
+        Set<ConsumerType> readers = EnumSet.allOf(ConsumerType.class);
+        if (!MixedClientWorkload.hasRemoting(own.home())) {
+            readers.remove(ConsumerType.CLASSIC);
+            print("SKIPPED: the classic client, whose libraries scripts/verify.sh fetches");
         }
-        Judge judge = new Judge(readers, gapMillisMax);
+        BrokerGroupHistoryChecker judge = new BrokerGroupHistoryChecker(readers, gapMillisMax);
         try (ArgosyClient client =
                         ArgosyClient.builder().endpoints(tools.endpoints()).build();
-                Load load = new Load(judge, tools.endpoints(), folder, rate)) {
+                MixedClientWorkload load = new MixedClientWorkload(judge, tools.endpoints(), folder, rate)) {
             // Start the remoting client first: its consumer begins at the end of each queue unless the queue is new.
-            if (readers.contains(Reader.CLASSIC)) {
-                load.classic(own.home());
+            if (readers.contains(ConsumerType.CLASSIC)) {
+                load.startRemoting(own.home());
             }
-            if (NodeScripts.canRun(own.home())) {
+            if (NodeJsClientScripts.canRun(own.home())) {
                 load.node(own.home());
             } else {
-                say("SKIPPED: the Node.js client, which needs node, npm and the source tree");
+                print("SKIPPED: the Node.js client, which needs node, npm and the source tree");
             }
-            load.own(client);
+            load.startArgosy(client);
             load.official();
             awaitSends(judge, load);
 
             SplittableRandom random = new SplittableRandom(seed);
             int killed = random.nextInt(groups.size());
             int drained = random.nextInt(groups.size());
-            Patience.pause(2_000 + random.nextInt(3_000));
+            PollingWaiter.pause(2_000 + random.nextInt(3_000));
             kill(groups.get(killed), NAMES.get(killed), judge);
             drain(tools, NAMES.get(drained), client, load, judge);
             groups.get(drained).kill(1);
             awaitSends(judge, load);
-            expect(0, "cluster status", tools.argosyResult(patiently("cluster", "status")));
+            expect(0, "cluster status", tools.argosyResult(withTimeout("cluster", "status")));
 
             load.stopSending();
-            boolean unused = Patience.comes(READING, () -> isRead(judge, Long.MAX_VALUE));
+            boolean unused = PollingWaiter.waitUntil(READING, () -> isRead(judge, Long.MAX_VALUE));
         }
         return judge;
     }
 
     /** Appends a longer timeout to a CLI command, because the default is too short on a busy machine. */
-    private static String[] patiently(String... words) {
+    private static String[] withTimeout(String... words) {
         return Stream.concat(Stream.of(words), Stream.of("--timeout", "1m")).toArray(String[]::new);
     }
 
-    private static void awaitSends(Judge judge, Load load) {
+    private static void awaitSends(BrokerGroupHistoryChecker judge, MixedClientWorkload load) {
         long now = System.currentTimeMillis();
-        Patience.await("each client sends", () -> judge.haveSent(load.senders(), now));
+        PollingWaiter.await("each client sends", () -> judge.haveSent(load.senders(), now));
     }
 
     /**
      * Checks whether the messages were consumed. Pauses first, because the check scans all messages and blocks senders.
      */
-    private static boolean isRead(Judge judge, long beforeMillis) {
-        Patience.pause(1_000);
+    private static boolean isRead(BrokerGroupHistoryChecker judge, long beforeMillis) {
+        PollingWaiter.pause(1_000);
         return judge.isRead(beforeMillis);
     }
 
-    private void kill(Cluster group, String name, Judge judge) {
+    private void kill(ProcessCluster group, String name, BrokerGroupHistoryChecker judge) {
         judge.killBegins(System.currentTimeMillis());
         group.kill(1);
         judge.dead(System.currentTimeMillis());
-        say(name + " is killed");
-        Patience.pause(1_000L * Math.max(DEAD_SECONDS_MIN, seconds));
+        print(name + " is killed");
+        PollingWaiter.pause(1_000L * Math.max(DEAD_SECONDS_MIN, seconds));
         group.restart(1);
         long back = System.currentTimeMillis();
         judge.back(back);
-        say(name + " is back");
-        if (Patience.comes(READING, () -> isRead(judge, back))) {
-            say("all that was sent until then is read");
+        print(name + " is back");
+        if (PollingWaiter.waitUntil(READING, () -> isRead(judge, back))) {
+            print("all that was sent until then is read");
         } else {
             problems.add(
                     "what was sent before " + name + " was back was not read within " + READING.toSeconds() + " s");
         }
     }
 
-    private void drain(Cluster tools, String name, ArgosyClient client, Load load, Judge judge) throws IOException {
-        tools.argosy(patiently("topic", "create", BACKLOG, "--queues", "8", "--broker-group", name));
+    private void drain(
+            ProcessCluster tools,
+            String name,
+            ArgosyClient client,
+            MixedClientWorkload load,
+            BrokerGroupHistoryChecker judge)
+            throws IOException {
+        tools.argosy(withTimeout("topic", "create", BACKLOG, "--queues", "8", "--broker-group", name));
         List<Transaction> open = fill(client, judge);
-        say(tools.argosy(patiently("broker-group", "drain", name)).strip());
+        print(tools.argosy(withTimeout("broker-group", "drain", name)).strip());
         long drainedMillis = System.currentTimeMillis();
         judge.drained(name, drainedMillis);
-        say(tools.argosy(patiently("broker-group", "list")).strip());
-        expect(REFUSED, "the first remove", tools.argosyResult(patiently("broker-group", "remove", name, "--yes")));
+        print(tools.argosy(withTimeout("broker-group", "list")).strip());
+        expect(REFUSED, "the first remove", tools.argosyResult(withTimeout("broker-group", "remove", name, "--yes")));
 
         load.restartNode(own.home());
-        Load.read(client, "late", BACKLOG, judge);
+        MixedClientWorkload.read(client, "late", BACKLOG, judge);
         for (int i = 0; i < open.size(); i++) {
             if (i % 2 == 0) {
                 open.get(i).commit();
@@ -214,20 +220,22 @@ public final class GroupsRun implements Callable<Integer> {
             }
         }
         // Wait long enough to expose a client that never picks up the new route.
-        Patience.pause(drainedMillis + Judge.ROUTES_MILLIS + 5_000 - System.currentTimeMillis());
+        PollingWaiter.pause(
+                drainedMillis + BrokerGroupHistoryChecker.ROUTES_MILLIS + 5_000 - System.currentTimeMillis());
         Duration patience = READING.plusMillis(unread);
-        boolean unused = Patience.comes(patience, () -> isRead(judge, drainedMillis + Judge.ROUTES_MILLIS));
+        boolean unused = PollingWaiter.waitUntil(
+                patience, () -> isRead(judge, drainedMillis + BrokerGroupHistoryChecker.ROUTES_MILLIS));
         // Retry the removal, because consumers commit their offsets with a delay.
         ScriptResult[] last = new ScriptResult[1];
-        unused = Patience.comes(Duration.ofMinutes(1), () -> {
-            last[0] = tools.argosyResult(patiently("broker-group", "remove", name, "--yes"));
+        unused = PollingWaiter.waitUntil(Duration.ofMinutes(1), () -> {
+            last[0] = tools.argosyResult(withTimeout("broker-group", "remove", name, "--yes"));
             return last[0].exitCode() != REFUSED;
         });
         expect(0, "the last remove", last[0]);
     }
 
     /** Fills the backlog topic with unread, delayed and half messages, and returns the open transactions. */
-    private List<Transaction> fill(ArgosyClient client, Judge judge) {
+    private List<Transaction> fill(ArgosyClient client, BrokerGroupHistoryChecker judge) {
         Producer producer = client.producer().build();
         int delayed = Math.min(DELAYED_MAX, unread / 10);
         for (int i = 0; i < unread; i++) {
@@ -243,7 +251,7 @@ public final class GroupsRun implements Callable<Integer> {
         for (int i = 0; i < TRANSACTIONS; i++) {
             open.add(producer.sendInTransaction(Message.of(BACKLOG, ("transaction-" + i).getBytes(UTF_8))));
         }
-        say(String.format(
+        print(String.format(
                 Locale.ROOT,
                 "%,d unread messages, %,d delayed ones, %d open transactions",
                 unread,
@@ -252,7 +260,7 @@ public final class GroupsRun implements Callable<Integer> {
         return open;
     }
 
-    private static void fill(Producer producer, String body, long dueMillis, Judge judge) {
+    private static void fill(Producer producer, String body, long dueMillis, BrokerGroupHistoryChecker judge) {
         Message.Builder message = Message.builder(BACKLOG, body.getBytes(UTF_8));
         if (dueMillis > 0) {
             message.deliverAt(Instant.ofEpochMilli(dueMillis));
@@ -267,13 +275,13 @@ public final class GroupsRun implements Callable<Integer> {
     }
 
     private void expect(int exitCode, String what, ScriptResult result) {
-        say(what + " ends with " + result.exitCode() + ": " + result.output().strip());
+        print(what + " ends with " + result.exitCode() + ": " + result.output().strip());
         if (result.exitCode() != exitCode) {
             problems.add(what + " ended with " + result.exitCode() + ", not with " + exitCode);
         }
     }
 
-    private void say(String text) {
+    private void print(String text) {
         out.printf(Locale.ROOT, "%4d s  %s%n", seconds(), text.replace("\n", "\n        "));
     }
 
@@ -282,8 +290,8 @@ public final class GroupsRun implements Callable<Integer> {
     }
 
     /** Prints the result, writes {@code result.json}, and returns whether the run passed. */
-    private boolean report(Judge judge, Path folder) throws IOException {
-        Judge.Verdict verdict = judge.verdict();
+    private boolean report(BrokerGroupHistoryChecker judge, Path folder) throws IOException {
+        BrokerGroupHistoryChecker.CheckResult verdict = judge.verdict();
         out.printf(Locale.ROOT, "%n%-8s %12s %7s %15s%n", "client", "acknowledged", "failed", "longest gap, ms");
         judge.senders()
                 .forEach((name, sender) -> out.printf(

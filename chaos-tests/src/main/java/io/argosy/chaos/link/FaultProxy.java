@@ -24,7 +24,7 @@ public final class FaultProxy implements AutoCloseable {
     private static final int BUFFER_BYTES = 64 << 10;
 
     /** The fault state of one direction, shared by all connections of the proxy. */
-    public static final class Way {
+    public static final class Direction {
         private boolean held;
         private boolean closed;
         private long delayNanos;
@@ -40,7 +40,7 @@ public final class FaultProxy implements AutoCloseable {
         }
 
         /** Clears all faults and delivers the blocked bytes. */
-        public synchronized void letGo() {
+        public synchronized void heal() {
             held = false;
             delayNanos = 0;
             bytesPerSecond = 0;
@@ -55,12 +55,12 @@ public final class FaultProxy implements AutoCloseable {
         }
 
         /** Limits the bandwidth. */
-        public synchronized void narrow(long bytesASecond) {
+        public synchronized void throttle(long bytesASecond) {
             bytesPerSecond = bytesASecond;
         }
 
         /** Simulates half-open connections: when one end closes, the other end is not notified. */
-        public synchronized void keepSilent() {
+        public synchronized void makeHalfOpen() {
             silent = true;
         }
 
@@ -68,7 +68,7 @@ public final class FaultProxy implements AutoCloseable {
             return silent;
         }
 
-        private synchronized void awaitWord() throws InterruptedException {
+        private synchronized void awaitHealed() throws InterruptedException {
             while (silent && !closed) {
                 heldBytes++;
                 wait();
@@ -78,7 +78,7 @@ public final class FaultProxy implements AutoCloseable {
         /**
          * Returns the number of bytes blocked or delayed by the current fault. Zero means that the fault had no effect.
          */
-        public synchronized long hinderedBytes() {
+        public synchronized long affectedBytes() {
             return heldBytes;
         }
 
@@ -106,8 +106,8 @@ public final class FaultProxy implements AutoCloseable {
 
     private final ServerSocket server;
     private final InetSocketAddress target;
-    private final Way there = new Way();
-    private final Way back = new Way();
+    private final Direction there = new Direction();
+    private final Direction back = new Direction();
     private final Set<Socket> open = ConcurrentHashMap.newKeySet();
     private volatile boolean refusing;
     private final AtomicLong refused = new AtomicLong();
@@ -134,12 +134,12 @@ public final class FaultProxy implements AutoCloseable {
     }
 
     /** Returns the direction toward the target. */
-    public Way there() {
+    public Direction there() {
         return there;
     }
 
     /** Returns the direction from the target back to the caller. */
-    public Way back() {
+    public Direction back() {
         return back;
     }
 
@@ -193,7 +193,7 @@ public final class FaultProxy implements AutoCloseable {
         }
     }
 
-    private void pump(Socket from, Socket to, Way way, Way opposite) {
+    private void pump(Socket from, Socket to, Direction way, Direction opposite) {
         byte[] buffer = new byte[BUFFER_BYTES];
         try {
             InputStream in = from.getInputStream();
@@ -209,7 +209,7 @@ public final class FaultProxy implements AutoCloseable {
                     // Half-open connection: discard the bytes sent to the closed end.
                 }
             }
-            way.awaitWord();
+            way.awaitHealed();
         } catch (IOException broken) {
             // The connection failed. The finally block closes both sockets.
         } catch (InterruptedException e) {

@@ -1,11 +1,11 @@
 package io.argosy.chaos.load;
 
-import io.argosy.chaos.OfficialClient;
-import io.argosy.chaos.Patience;
-import io.argosy.chaos.history.Fact;
-import io.argosy.chaos.history.FactLog;
-import io.argosy.chaos.history.Group;
-import io.argosy.chaos.history.Sort;
+import io.argosy.chaos.PollingWaiter;
+import io.argosy.chaos.RocketMqGrpcClients;
+import io.argosy.chaos.history.ChaosConsumerGroup;
+import io.argosy.chaos.history.ChaosMessageKind;
+import io.argosy.chaos.history.HistoryEvent;
+import io.argosy.chaos.history.HistoryEventWriter;
 import io.argosy.client.ArgosyClient;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
@@ -50,10 +50,10 @@ public final class LoadMain implements Callable<Integer> {
     private long seed;
 
     @Option(names = "--sorts", split = ",", required = true)
-    private List<Sort> sorts = List.of();
+    private List<ChaosMessageKind> sorts = List.of();
 
     @Option(names = "--groups", split = ",", required = true)
-    private List<Group> groups = List.of();
+    private List<ChaosConsumerGroup> groups = List.of();
 
     @Option(names = "--message-groups", defaultValue = "40")
     private int messageGroups = 40;
@@ -79,7 +79,7 @@ public final class LoadMain implements Callable<Integer> {
     private static void haltSoon() {
         Thread halting = new Thread(
                 () -> {
-                    Patience.pause(CLOSE_MILLIS);
+                    PollingWaiter.pause(CLOSE_MILLIS);
                     Runtime.getRuntime().halt(0);
                 },
                 "halt");
@@ -90,32 +90,33 @@ public final class LoadMain implements Callable<Integer> {
     @Override
     @SuppressWarnings("try") // The consumers run in the background until they are closed.
     public Integer call() throws Exception {
-        try (FactLog log = new FactLog(facts)) {
-            Receiving receiving = new Receiving(log, number, patient);
-            LongConsumer committing = id -> log.add(Fact.ending(id, System.nanoTime()));
-            Set<Group> joined = EnumSet.copyOf(groups);
+        try (HistoryEventWriter log = new HistoryEventWriter(facts)) {
+            DeliveryEventRecorder receiving = new DeliveryEventRecorder(log, number, patient);
+            LongConsumer committing = id -> log.add(HistoryEvent.committing(id, System.nanoTime()));
+            Set<ChaosConsumerGroup> joined = EnumSet.copyOf(groups);
             if (official) {
-                OfficialClient client = new OfficialClient(endpoints, true);
-                try (OfficialConsumers consumers = new OfficialConsumers(client, receiving, joined)) {
-                    return send(new OfficialSending(client, committing), log);
+                RocketMqGrpcClients client = new RocketMqGrpcClients(endpoints, true);
+                try (RocketMqChaosConsumers consumers = new RocketMqChaosConsumers(client, receiving, joined)) {
+                    return send(new RocketMqChaosProducer(client, committing), log);
                 }
             }
             try (ArgosyClient client =
                             ArgosyClient.builder().endpoints(endpoints).build();
-                    OwnConsumers consumers = new OwnConsumers(client, receiving, number, seed, joined)) {
-                return send(new OwnSending(client, committing), log);
+                    ArgosyChaosConsumers consumers =
+                            new ArgosyChaosConsumers(client, receiving, number, seed, joined)) {
+                return send(new ArgosyChaosProducer(client, committing), log);
             }
         }
     }
 
-    private int send(Sending sending, FactLog log) throws Exception {
+    private int send(ChaosProducer sending, HistoryEventWriter log) throws Exception {
         BufferedReader input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
-        try (Sender sender =
-                new Sender(sending, number, log, new Random(seed), EnumSet.copyOf(sorts), rate, messageGroups)) {
+        try (ChaosMessageGenerator sender = new ChaosMessageGenerator(
+                sending, number, log, new Random(seed), EnumSet.copyOf(sorts), rate, messageGroups)) {
             for (String word = input.readLine(); word != null; word = input.readLine()) {
                 switch (word) {
-                    case "silence" -> sender.silence(true);
-                    case "speak" -> sender.silence(false);
+                    case "silence" -> sender.setPaused(true);
+                    case "speak" -> sender.setPaused(false);
                     case "settle" -> {
                         sender.settle();
                         System.out.println("settled");

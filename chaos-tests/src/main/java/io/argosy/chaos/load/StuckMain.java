@@ -1,8 +1,8 @@
 package io.argosy.chaos.load;
 
-import io.argosy.chaos.Patience;
-import io.argosy.chaos.history.FactLog;
-import io.argosy.chaos.history.Group;
+import io.argosy.chaos.PollingWaiter;
+import io.argosy.chaos.history.ChaosConsumerGroup;
+import io.argosy.chaos.history.HistoryEventWriter;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.ArgosyException;
 import io.argosy.client.ConsumeResult;
@@ -21,7 +21,7 @@ import picocli.CommandLine.Option;
 public final class StuckMain implements Callable<Integer> {
 
     /** The type of consumer to run. */
-    public enum Way {
+    public enum ConsumerType {
         /** The Argosy push consumer. */
         PUSH,
         /** The Argosy simple consumer, which receives several messages of a message group at once. */
@@ -47,7 +47,7 @@ public final class StuckMain implements Callable<Integer> {
     private long stuck;
 
     @Option(names = "--way", required = true, description = "${COMPLETION-CANDIDATES}")
-    private Way way = Way.PUSH;
+    private ConsumerType way = ConsumerType.PUSH;
 
     @Option(names = "--dies", description = "Exit on that message instead of hanging")
     private boolean dies;
@@ -58,16 +58,17 @@ public final class StuckMain implements Callable<Integer> {
 
     @Override
     public Integer call() throws Exception {
-        Receiving receiving = new Receiving(new FactLog(facts), number, false);
+        DeliveryEventRecorder receiving = new DeliveryEventRecorder(new HistoryEventWriter(facts), number, false);
         switch (way) {
             case PUSH -> {
-                var unused = client().pushConsumer(Group.STUCK.title())
-                        .subscribe(Group.STUCK.topic().title())
+                var unused = client().pushConsumer(ChaosConsumerGroup.STUCK.title())
+                        .subscribe(ChaosConsumerGroup.STUCK.topic().title())
                         .listener(message ->
                                 isDone(receiving, message.body()) ? ConsumeResult.SUCCESS : ConsumeResult.FAILURE)
                         .build();
             }
-            case OFFICIAL -> OfficialConsumers.push(endpoints, Group.STUCK, body -> isDone(receiving, body));
+            case OFFICIAL ->
+                RocketMqChaosConsumers.push(endpoints, ChaosConsumerGroup.STUCK, body -> isDone(receiving, body));
             case SIMPLE -> new Thread(() -> receive(receiving), "receive").start();
         }
         while (System.in.read() >= 0) {
@@ -80,8 +81,8 @@ public final class StuckMain implements Callable<Integer> {
         return ArgosyClient.builder().endpoints(endpoints).build();
     }
 
-    private void receive(Receiving receiving) {
-        try (SimpleConsumer consumer = OwnConsumers.simpleConsumer(client(), Group.STUCK)) {
+    private void receive(DeliveryEventRecorder receiving) {
+        try (SimpleConsumer consumer = ArgosyChaosConsumers.simpleConsumer(client(), ChaosConsumerGroup.STUCK)) {
             while (true) {
                 try {
                     for (ReceivedMessage message : consumer.receive(32, INVISIBLE)) {
@@ -91,19 +92,19 @@ public final class StuckMain implements Callable<Integer> {
                     }
                 } catch (ArgosyException e) {
                     // Unacknowledged messages will be redelivered.
-                    Patience.pause(50);
+                    PollingWaiter.pause(50);
                 }
             }
         }
     }
 
-    private boolean isDone(Receiving receiving, byte[] body) {
-        OptionalLong id = receiving.got(Group.STUCK, body, 0);
+    private boolean isDone(DeliveryEventRecorder receiving, byte[] body) {
+        OptionalLong id = receiving.got(ChaosConsumerGroup.STUCK, body, 0);
         if (id.isPresent() && id.getAsLong() == stuck) {
-            Patience.pause(dies ? DIES_MILLIS : HOLDS_MILLIS);
+            PollingWaiter.pause(dies ? DIES_MILLIS : HOLDS_MILLIS);
             Runtime.getRuntime().halt(1);
         }
-        id.ifPresent(known -> receiving.done(Group.STUCK, known));
+        id.ifPresent(known -> receiving.done(ChaosConsumerGroup.STUCK, known));
         return id.isPresent();
     }
 }

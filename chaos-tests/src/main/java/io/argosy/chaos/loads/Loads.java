@@ -1,7 +1,7 @@
 package io.argosy.chaos.loads;
 
-import io.argosy.chaos.Cluster;
-import io.argosy.chaos.OwnCluster;
+import io.argosy.chaos.ProcessCluster;
+import io.argosy.chaos.TestClusterOptions;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -29,13 +29,13 @@ public final class Loads implements Callable<Integer> {
     /** JVM options for a third of the default heap, with the same generation ratio as in the start script. */
     private static final String HEAP = "-Xms256m -Xmx256m -Xmn133m";
 
-    private static final Duration LOOK = Duration.ofSeconds(1);
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
 
     @Mixin
-    private OwnCluster own = new OwnCluster();
+    private TestClusterOptions own = new TestClusterOptions();
 
     @Option(names = "--load", description = "Load to run: ${COMPLETION-CANDIDATES} (default: all)")
-    private @Nullable Heavy one;
+    private @Nullable StressWorkloadType one;
 
     @Option(names = "--minutes", defaultValue = "6", description = "Minutes after which a load is aborted")
     private int minutes;
@@ -49,8 +49,8 @@ public final class Loads implements Callable<Integer> {
         printRow("load", "took s", "ended", "leaders", "heap MiB", "resident MiB", "what came of it");
         boolean good = true;
         boolean first = true;
-        for (Heavy heavy : one == null ? List.of(Heavy.values()) : List.of(one)) {
-            try (Cluster cluster = own.cluster(Map.of("ARGOSY_JAVA_OPTS", HEAP))) {
+        for (StressWorkloadType heavy : one == null ? List.of(StressWorkloadType.values()) : List.of(one)) {
+            try (ProcessCluster cluster = own.cluster(Map.of("ARGOSY_JAVA_OPTS", HEAP))) {
                 if (!first) {
                     cluster.wipe();
                 }
@@ -62,8 +62,8 @@ public final class Loads implements Callable<Integer> {
         return good ? 0 : 1;
     }
 
-    private boolean run(Heavy heavy, Cluster cluster) throws IOException, InterruptedException {
-        Replicas replicas = new Replicas(cluster);
+    private boolean run(StressWorkloadType heavy, ProcessCluster cluster) throws IOException, InterruptedException {
+        ReplicaProcessMonitor replicas = new ReplicaProcessMonitor(cluster);
         ExecutorService thread = Executors.newSingleThreadExecutor(task -> {
             Thread worker = new Thread(task, heavy.name());
             worker.setDaemon(true);
@@ -81,7 +81,7 @@ public final class Loads implements Callable<Integer> {
         } finally {
             thread.shutdownNow();
         }
-        replicas.look();
+        replicas.sample();
         long seconds = Duration.ofNanos(System.nanoTime() - begunNanos).toSeconds();
         String leaders = "+" + replicas.leaderChanges();
         printRow(heavy, seconds, replicas.ended(), leaders, replicas.heapMib(), replicas.residentMib(), outcome);
@@ -89,13 +89,13 @@ public final class Loads implements Callable<Integer> {
     }
 
     /** Waits for the workload's result. Cancels the workload if the deadline passes or a replica exits. */
-    private static String await(Future<String> load, Replicas replicas, long deadlineNanos)
+    private static String await(Future<String> load, ReplicaProcessMonitor replicas, long deadlineNanos)
             throws ExecutionException, InterruptedException, IOException {
         while (true) {
             try {
-                return load.get(LOOK.toMillis(), TimeUnit.MILLISECONDS);
+                return load.get(POLL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
             } catch (TimeoutException stillRunning) {
-                boolean allRun = replicas.look();
+                boolean allRun = replicas.sample();
                 if (!allRun || System.nanoTime() - deadlineNanos > 0) {
                     load.cancel(true);
                     return allRun ? "broken off: not done in time" : "broken off";

@@ -1,11 +1,11 @@
 package io.argosy.chaos.run;
 
-import io.argosy.chaos.Cluster;
-import io.argosy.chaos.Folders;
-import io.argosy.chaos.OwnCluster;
-import io.argosy.chaos.history.Anomalies;
-import io.argosy.chaos.history.Evidence;
-import io.argosy.chaos.link.Links;
+import io.argosy.chaos.ProcessCluster;
+import io.argosy.chaos.RunDirectories;
+import io.argosy.chaos.TestClusterOptions;
+import io.argosy.chaos.history.AnomalyCollector;
+import io.argosy.chaos.history.MessageEventExtractor;
+import io.argosy.chaos.link.ClusterLinkProxies;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Files;
@@ -36,10 +36,10 @@ public final class ChaosRun implements Callable<Integer> {
     private final PrintStream out;
 
     @Mixin
-    private OwnCluster own = new OwnCluster();
+    private TestClusterOptions own = new TestClusterOptions();
 
     @Option(names = "--scenario", defaultValue = "S2", description = "${COMPLETION-CANDIDATES}")
-    private Scenario scenario = Scenario.S2;
+    private ChaosScenario scenario = ChaosScenario.S2;
 
     @Option(names = "--seconds", defaultValue = "300", description = "Seconds for which faults are injected")
     private int seconds;
@@ -67,11 +67,12 @@ public final class ChaosRun implements Callable<Integer> {
 
     @Override
     public Integer call() throws Exception {
-        Optional<Planted> fault = Optional.empty();
+        Optional<PlantedBrokerBug> fault = Optional.empty();
         if (planted.isPresent()) {
-            fault = Planted.find(own.home(), planted.get());
+            fault = PlantedBrokerBug.find(own.home(), planted.get());
             if (fault.isEmpty()) {
-                out.println("no planted fault is called " + planted.get() + "; there are " + Planted.names(own.home()));
+                out.println("no planted fault is called " + planted.get() + "; there are "
+                        + PlantedBrokerBug.names(own.home()));
                 return 2;
             }
         }
@@ -87,11 +88,11 @@ public final class ChaosRun implements Callable<Integer> {
                     MESSAGES_MAX / rate / 60);
             return 2;
         }
-        try (Cluster cluster = own.cluster(Map.of())) {
+        try (ProcessCluster cluster = own.cluster(Map.of())) {
             Path folder = Files.createDirectories(cluster.folder().toAbsolutePath());
             deleteTraces(folder);
             for (String earlier : List.of("report.html", "result.json", "planted")) {
-                Folders.delete(folder.resolve(earlier));
+                RunDirectories.delete(folder.resolve(earlier));
             }
             Map<String, String> environment = scenario.environment();
             if (fault.isPresent()) {
@@ -99,7 +100,7 @@ public final class ChaosRun implements Callable<Integer> {
                         "CHAOS_RELEASE",
                         fault.get().compile(own.home(), folder).toAbsolutePath().toString());
             }
-            Outcome outcome = run(cluster.with(environment), folder);
+            ChaosRunResult outcome = run(cluster.with(environment), folder);
             if (fault.isPresent()) {
                 boolean found = fault.get().isFoundBy(outcome);
                 out.printf(
@@ -113,32 +114,36 @@ public final class ChaosRun implements Callable<Integer> {
         }
     }
 
-    private Outcome run(Cluster cluster, Path folder) throws Exception {
-        Optional<Cluster> earlier = firstRelease.map(jar -> cluster.with(Map.of("CHAOS_RELEASE", jar.toString())));
-        try (Links links = new Links(cluster.nodes(), folder.resolve("proxies"), cluster::replicaPort);
-                Observer observer = new Observer()) {
+    private ChaosRunResult run(ProcessCluster cluster, Path folder) throws Exception {
+        Optional<ProcessCluster> earlier =
+                firstRelease.map(jar -> cluster.with(Map.of("CHAOS_RELEASE", jar.toString())));
+        try (ClusterLinkProxies links =
+                        new ClusterLinkProxies(cluster.nodes(), folder.resolve("proxies"), cluster::replicaPort);
+                HistoryFileTailer observer = new HistoryFileTailer()) {
             out.printf(Locale.ROOT, "%s, %s%nseed %d, %d messages/s, ", scenario, scenario.title(), seed, rate);
             out.println(seconds == 0 ? "each fault once" : seconds + " s");
-            (scenario == Scenario.S9 ? earlier.orElse(cluster) : cluster).start();
+            (scenario == ChaosScenario.S9 ? earlier.orElse(cluster) : cluster).start();
             // With a planted bug, messages are expected to be missing, so use the short delivery timeout.
-            Campaign.Orders orders = new Campaign.Orders(scenario, seconds, rate, seed, planted.isEmpty(), own.home());
-            Outcome outcome = new Campaign(cluster, earlier, links, observer, orders, out).run();
+            ChaosRunExecutor.RunOptions orders =
+                    new ChaosRunExecutor.RunOptions(scenario, seconds, rate, seed, planted.isEmpty(), own.home());
+            ChaosRunResult outcome = new ChaosRunExecutor(cluster, earlier, links, observer, orders, out).run();
             report(outcome, observer, folder);
             return outcome;
         }
     }
 
-    private void report(Outcome outcome, Observer observer, Path folder) throws IOException {
+    private void report(ChaosRunResult outcome, HistoryFileTailer observer, Path folder) throws IOException {
         Set<Long> ids = outcome.anomalies().examples().stream()
-                .map(Anomalies.Example::id)
+                .map(AnomalyCollector.Example::id)
                 .collect(Collectors.toSet());
         Map<Long, List<String>> evidence = ids.isEmpty()
                 ? Map.of()
-                : Evidence.of(ids, observer.files(), observer.history().baseNanos());
-        new TextReport(out).print(outcome, evidence);
+                : MessageEventExtractor.of(
+                        ids, observer.files(), observer.history().baseNanos());
+        new ChaosTextReport(out).print(outcome, evidence);
         Path page = folder.resolve("report.html");
-        HtmlReport.write(page, outcome, observer.timeline(), evidence);
-        ResultFile.write(folder.resolve("result.json"), outcome);
+        ChaosHtmlReport.write(page, outcome, observer.timeline(), evidence);
+        ChaosResultWriter.write(folder.resolve("result.json"), outcome);
         out.println("the whole report: " + page);
         if (outcome.isGood()) {
             deleteTraces(folder);

@@ -2,7 +2,7 @@ package io.argosy.chaos.run;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.argosy.chaos.history.Anomaly;
+import io.argosy.chaos.history.GuaranteeViolation;
 import java.io.File;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -48,7 +48,7 @@ public final class ResultTable {
         line(out, HEADS.stream().map(head -> "---").toList());
         long[] sums = new long[HEADS.size() - 1];
         for (JsonNode run : runs) {
-            long[] figures = figures(run);
+            long[] figures = columns(run);
             Arrays.setAll(sums, i -> sums[i] + figures[i]);
             row(out, run.get("scenario").asText() + ", seed " + run.get("seed").asLong(), figures);
         }
@@ -69,12 +69,24 @@ public final class ResultTable {
                         .collect(Collectors.joining(", ")));
     }
 
-    private static long[] figures(JsonNode run) {
+    private static long[] columns(JsonNode run) {
         JsonNode totals = run.get("totals");
-        long lost = anomalies(run, Anomaly.LOST, Anomaly.UNDELIVERED, Anomaly.LETTER_LOST, Anomaly.LETTER_EARLY);
-        long duplicated = anomalies(run, Anomaly.TWICE, Anomaly.LETTER_TWICE, Anomaly.PROCESSED_TWICE);
-        long disorder = anomalies(run, Anomaly.DISORDER, Anomaly.OVERTAKEN, Anomaly.AT_ONCE, Anomaly.SKIPPED);
-        long phantom = anomalies(run, Anomaly.PHANTOM, Anomaly.ABORTED, Anomaly.CORRUPT);
+        long lost = anomalies(
+                run,
+                GuaranteeViolation.LOST,
+                GuaranteeViolation.UNDELIVERED,
+                GuaranteeViolation.LETTER_LOST,
+                GuaranteeViolation.LETTER_EARLY);
+        long duplicated = anomalies(
+                run, GuaranteeViolation.TWICE, GuaranteeViolation.LETTER_TWICE, GuaranteeViolation.PROCESSED_TWICE);
+        long disorder = anomalies(
+                run,
+                GuaranteeViolation.DISORDER,
+                GuaranteeViolation.OVERTAKEN,
+                GuaranteeViolation.AT_ONCE,
+                GuaranteeViolation.SKIPPED);
+        long phantom =
+                anomalies(run, GuaranteeViolation.PHANTOM, GuaranteeViolation.ABORTED, GuaranteeViolation.CORRUPT);
         return new long[] {
             Math.round(run.get("seconds").asLong() / 60.0),
             StreamSupport.stream(run.get("faults").spliterator(), false)
@@ -87,13 +99,13 @@ public final class ResultTable {
             duplicated,
             disorder,
             phantom,
-            anomalies(run, Anomaly.values()) - lost - duplicated - disorder - phantom,
+            anomalies(run, GuaranteeViolation.values()) - lost - duplicated - disorder - phantom,
             totals.get("again").asLong(),
             totals.get("unknown").asLong()
         };
     }
 
-    private static long anomalies(JsonNode run, Anomaly... kinds) {
+    private static long anomalies(JsonNode run, GuaranteeViolation... kinds) {
         return Arrays.stream(kinds)
                 // Files from earlier versions lack some anomaly kinds.
                 .mapToLong(kind -> run.get("anomalies").path(kind.name()).asLong())

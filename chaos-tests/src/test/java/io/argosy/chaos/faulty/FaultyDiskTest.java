@@ -24,12 +24,12 @@ class FaultyDiskTest {
     private Path folder;
 
     private Path file;
-    private Trouble trouble;
+    private FaultControlFile trouble;
 
     @BeforeEach
     void name() {
         file = folder.resolve("log");
-        trouble = new Trouble(folder.resolve("broker-1.yaml"));
+        trouble = new FaultControlFile(folder.resolve("broker-1.yaml"));
     }
 
     private static void write(DiskFile to, byte[] bytes, long position) throws IOException {
@@ -52,7 +52,7 @@ class FaultyDiskTest {
         for (int seed = 1; seed <= 50; seed++) {
             Random random = new Random(seed);
             Files.deleteIfExists(file);
-            Disk disk = new ForgetfulDisk(new FileSystemDisk(), random);
+            Disk disk = new PowerLossDisk(new FileSystemDisk(), random);
             byte[] expected = new byte[0];
             byte[] synced = new byte[0];
             try (DiskFile writer = disk.open(file, true);
@@ -84,7 +84,7 @@ class FaultyDiskTest {
         Disk disk = new FaultyDisk(new FileSystemDisk(), trouble);
         try (DiskFile log = disk.open(file, true)) {
             write(log, new byte[100], 0);
-            trouble.begin(Trouble.Kind.FULL);
+            trouble.begin(FaultControlFile.FaultKind.FULL);
 
             write(log, new byte[50], 50);
             assertThatThrownBy(() -> write(log, new byte[50], 51)).isInstanceOf(DiskFullException.class);
@@ -100,10 +100,10 @@ class FaultyDiskTest {
     void aBrokenDiskFailsToSyncAndAReadOnlyOneToWrite() throws IOException {
         Disk disk = new FaultyDisk(new FileSystemDisk(), trouble);
         try (DiskFile log = disk.open(file, true)) {
-            trouble.begin(Trouble.Kind.ERROR);
+            trouble.begin(FaultControlFile.FaultKind.ERROR);
             write(log, new byte[100], 0);
             assertThatThrownBy(log::force).isInstanceOf(IOException.class);
-            trouble.begin(Trouble.Kind.READ_ONLY);
+            trouble.begin(FaultControlFile.FaultKind.READ_ONLY);
             assertThatThrownBy(() -> write(log, new byte[1], 0)).isInstanceOf(IOException.class);
             assertThatThrownBy(() -> disk.delete(file)).isInstanceOf(IOException.class);
             assertThat(trouble.end()).isTrue();
@@ -117,7 +117,7 @@ class FaultyDiskTest {
         ShiftedClock clock = new ShiftedClock(trouble);
         long before = System.currentTimeMillis();
         assertThat(clock.millis()).isBetween(before, System.currentTimeMillis());
-        trouble.begin(Trouble.Kind.CLOCK, 3_600_000);
+        trouble.begin(FaultControlFile.FaultKind.CLOCK, 3_600_000);
         await().until(() -> clock.millis() > System.currentTimeMillis() + 3_000_000);
         trouble.end();
         await().until(() -> clock.millis() < System.currentTimeMillis() + 3_000);

@@ -2,25 +2,25 @@ package io.argosy.cli.cluster;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.argosy.admin.AdminClient;
+import io.argosy.admin.BrokerGroupFanOut;
 import io.argosy.admin.CommandFailure;
-import io.argosy.admin.EachBrokerGroup;
-import io.argosy.admin.format.Json;
-import io.argosy.admin.format.Words;
+import io.argosy.admin.format.JsonDocuments;
+import io.argosy.admin.format.TextFormatting;
+import io.argosy.admin.query.BrokerGroupDrainStatus;
 import io.argosy.admin.query.ListBrokerGroups;
-import io.argosy.admin.query.Listing;
-import io.argosy.admin.query.WhatIsLeft;
-import io.argosy.cli.basics.CommandGroup;
-import io.argosy.cli.basics.Confirmation;
-import io.argosy.cli.connection.OnCluster;
-import io.argosy.cli.output.Table;
-import io.argosy.cli.topics.Spreading;
+import io.argosy.admin.query.ListResult;
+import io.argosy.cli.basics.ConfirmationOption;
+import io.argosy.cli.basics.ParentCommand;
+import io.argosy.cli.connection.ClusterClientCommand;
+import io.argosy.cli.output.TerminalTable;
+import io.argosy.cli.topics.TopicExpander;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.proto.v1.AdminStatus;
 import io.argosy.proto.v1.BrokerGroupStage;
 import io.argosy.proto.v1.ChangeStageRequest;
 import io.argosy.proto.v1.ChangeStageResponse;
 import io.argosy.proto.v1.Left;
-import io.argosy.wire.route.Placement;
+import io.argosy.wire.route.TopicPlacementPolicy;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.concurrent.Callable;
@@ -39,24 +39,24 @@ import picocli.CommandLine.Parameters;
             BrokerGroupCommand.Remove.class
         },
         footer = "argosy broker-group list")
-public final class BrokerGroupCommand extends CommandGroup {
+public final class BrokerGroupCommand extends ParentCommand {
 
     @Command(
             name = "list",
             description = "Lists all broker groups. For a broker group that is being drained, also shows the data"
                     + " that it still holds.",
             footer = "argosy broker-group list")
-    static final class ListAll extends OnCluster implements Callable<Integer> {
+    static final class ListAll extends ClusterClientCommand implements Callable<Integer> {
         @Override
         public Integer call() {
-            EachBrokerGroup each = new EachBrokerGroup(common::say);
+            BrokerGroupFanOut each = new BrokerGroupFanOut(common::note);
             var groups = common.run(new ListBrokerGroups(), each);
             common.output().list(groups, () -> text(groups));
             return each.exitCode();
         }
 
-        private static String text(Listing<ListBrokerGroups.Row> groups) {
-            StringBuilder text = new StringBuilder(Table.of(groups.fields(), groups.items()));
+        private static String text(ListResult<ListBrokerGroups.Row> groups) {
+            StringBuilder text = new StringBuilder(TerminalTable.of(groups.fields(), groups.items()));
             for (ListBrokerGroups.Row row : groups.items()) {
                 row.left()
                         .ifPresent(left -> text.append(
@@ -70,7 +70,7 @@ public final class BrokerGroupCommand extends CommandGroup {
     }
 
     /** The base class of commands that change the lifecycle stage (serving, draining, removed) of one broker group. */
-    abstract static class OfOne extends OnCluster implements Runnable {
+    abstract static class StageChangeCommand extends ClusterClientCommand implements Runnable {
         @Parameters(paramLabel = "BROKER_GROUP", description = "Name of the broker group")
         String name = "";
 
@@ -90,7 +90,7 @@ public final class BrokerGroupCommand extends CommandGroup {
             var stage =
                     leaving ? BrokerGroupStage.BROKER_GROUP_STAGE_LEAVING : BrokerGroupStage.BROKER_GROUP_STAGE_SERVING;
             admin.ask(group, stub -> stub.changeStage(request(stage)));
-            admin.patiently(
+            admin.withRetries(
                     () -> {
                         if (admin.group(name).leaving() != leaving) {
                             throw CommandFailure.failed("broker group " + name
@@ -116,7 +116,7 @@ public final class BrokerGroupCommand extends CommandGroup {
                         + " topic on another broker group. FIFO topics cannot be moved this way."
             },
             footer = "argosy broker-group drain g2")
-    static final class Drain extends OfOne {
+    static final class Drain extends StageChangeCommand {
         @Override
         void run(Group group, AdminClient admin) {
             List<Group> all = admin.groups();
@@ -124,21 +124,21 @@ public final class BrokerGroupCommand extends CommandGroup {
                     .filter(other -> !other.leaving() && !other.name().equals(name))
                     .toList();
             if (staying.isEmpty()) {
-                throw CommandFailure.refused(
+                throw CommandFailure.rejected(
                         "cannot drain the last active broker group; start another broker group first. To move this"
                                 + " broker group to other machines, use 'argosy raft replace'");
             }
             List<Group> leaving =
                     all.stream().filter(other -> !staying.contains(other)).toList();
-            ObjectNode body = Json.object().put("name", name);
+            ObjectNode body = JsonDocuments.object().put("name", name);
             var spread = body.putArray("spread");
-            for (Left left : WhatIsLeft.in(group, all, admin).items()) {
+            for (Left left : BrokerGroupDrainStatus.in(group, all, admin).items()) {
                 if (left.getKind() == Left.Kind.ONLY_PLACE) {
-                    Group to = Placement.order(left.getTopic(), staying, Group::name)
+                    Group to = TopicPlacementPolicy.order(left.getTopic(), staying, Group::name)
                             .get(0);
-                    Spreading.spread(
+                    TopicExpander.spread(
                             admin,
-                            new EachBrokerGroup(common::say),
+                            new BrokerGroupFanOut(common::note),
                             left.getTopic(),
                             leaving,
                             List.of(to),
@@ -147,13 +147,13 @@ public final class BrokerGroupCommand extends CommandGroup {
                 }
             }
             change(group, true, admin);
-            common.tell(
+            common.showText(
                     "BrokerGroupDrained",
                     body,
                     "broker group " + name + " is being drained"
                             + (spread.isEmpty()
                                     ? ""
-                                    : ", and " + Words.count(spread.size(), "topic")
+                                    : ", and " + TextFormatting.count(spread.size(), "topic")
                                             + " got queues in other broker groups")
                             + "; 'argosy broker-group list' shows what is left in it");
         }
@@ -163,13 +163,13 @@ public final class BrokerGroupCommand extends CommandGroup {
             name = "undrain",
             description = "Cancels the draining of a broker group, so that it accepts new messages again.",
             footer = "argosy broker-group undrain g2")
-    static final class Undrain extends OfOne {
+    static final class Undrain extends StageChangeCommand {
         @Override
         void run(Group group, AdminClient admin) {
             change(group, false, admin);
-            common.tell(
+            common.showText(
                     "BrokerGroupUndrained",
-                    Json.object().put("name", name),
+                    JsonDocuments.object().put("name", name),
                     "broker group " + name + " is active again; queues that were added to other broker groups remain");
         }
     }
@@ -182,7 +182,7 @@ public final class BrokerGroupCommand extends CommandGroup {
                 "If data remains in the broker group, the command lists it and exits with code 4."
             },
             footer = "argosy broker-group remove g2 --yes")
-    static final class Remove extends OfOne {
+    static final class Remove extends StageChangeCommand {
         /**
          * The maximum number of removal attempts. A concurrent log write, such as an offset commit, makes an attempt
          * fail.
@@ -190,40 +190,40 @@ public final class BrokerGroupCommand extends CommandGroup {
         private static final int ATTEMPTS = 20;
 
         @Mixin
-        private final Confirmation confirmation = new Confirmation();
+        private final ConfirmationOption confirmation = new ConfirmationOption();
 
         @Override
         void run(Group group, AdminClient admin) {
             for (int attempt = 1; ; attempt++) {
-                WhatIsLeft left = WhatIsLeft.in(group, admin.groups(), admin);
+                BrokerGroupDrainStatus left = BrokerGroupDrainStatus.in(group, admin.groups(), admin);
                 if (attempt == 1) {
-                    left.warning().ifPresent(common::say);
+                    left.warning().ifPresent(common::note);
                 }
-                requireNothing(left);
+                requireEmpty(left);
                 ChangeStageResponse answer = admin.ask(
                         group,
                         stub -> stub.changeStage(request(BrokerGroupStage.BROKER_GROUP_STAGE_GONE)),
                         said -> said.getOvertaken() ? AdminStatus.getDefaultInstance() : said.getStatus());
                 if (!answer.getOvertaken()) {
-                    common.tell(
+                    common.showText(
                             "BrokerGroupRemoved",
-                            Json.object().put("name", name).put("messages", left.kept()),
+                            JsonDocuments.object().put("name", name).put("messages", left.kept()),
                             "removed broker group " + name + "; stop its processes");
                     return;
                 }
                 if (attempt == ATTEMPTS) {
-                    throw CommandFailure.refused(answer.getStatus().getMessage());
+                    throw CommandFailure.rejected(answer.getStatus().getMessage());
                 }
             }
         }
 
-        private void requireNothing(WhatIsLeft left) {
+        private void requireEmpty(BrokerGroupDrainStatus left) {
             if (!left.leaving()) {
-                throw CommandFailure.refused(
+                throw CommandFailure.rejected(
                         "broker group " + name + " has not been drained; first run: argosy broker-group drain " + name);
             }
             if (!left.items().isEmpty()) {
-                throw CommandFailure.refused(
+                throw CommandFailure.rejected(
                         "broker group " + name + " is not empty yet:" + System.lineSeparator() + left.text());
             }
             left.loss().ifPresent(loss -> confirmation.require(common.cluster(), () -> loss));

@@ -1,15 +1,15 @@
 package io.argosy.cli.cluster;
 
-import io.argosy.admin.EachBrokerGroup;
-import io.argosy.admin.ExitCodes;
-import io.argosy.admin.format.ControlCharacters;
+import io.argosy.admin.BrokerGroupFanOut;
+import io.argosy.admin.CliExitCodes;
+import io.argosy.admin.format.ControlCharEscaper;
 import io.argosy.admin.health.ClusterHealth;
 import io.argosy.admin.query.DescribeCluster;
-import io.argosy.cli.basics.CommandGroup;
-import io.argosy.cli.connection.OnCluster;
-import io.argosy.cli.output.Table;
-import io.argosy.cli.secrets.SecretCommand;
-import io.argosy.cli.users.AccessCommands;
+import io.argosy.cli.basics.ParentCommand;
+import io.argosy.cli.connection.ClusterClientCommand;
+import io.argosy.cli.output.TerminalTable;
+import io.argosy.cli.secrets.GenerateSecretCommand;
+import io.argosy.cli.users.AccessControlCommands;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -20,13 +20,13 @@ import picocli.CommandLine.Option;
         description = "Shows cluster health, and manages access control and the cluster secret.",
         subcommands = {
             ClusterCommand.Status.class,
-            AccessCommands.Access.class,
-            AccessCommands.Home.class,
-            SecretCommand.class,
-            AccessCommands.Rekey.class
+            AccessControlCommands.SetAccessMode.class,
+            AccessControlCommands.SetHomeBrokerGroup.class,
+            GenerateSecretCommand.class,
+            AccessControlCommands.Rekey.class
         },
         footer = "argosy cluster status")
-public final class ClusterCommand extends CommandGroup {
+public final class ClusterCommand extends ParentCommand {
 
     /** {@code argosy cluster status}: shows the health of all broker groups and replicas. */
     @Command(
@@ -42,7 +42,7 @@ public final class ClusterCommand extends CommandGroup {
                         + " transactions that have been open for too long."
             },
             footer = {"argosy cluster status", "argosy cluster status --no-groups -o json"})
-    static final class Status extends OnCluster implements Callable<Integer> {
+    static final class Status extends ClusterClientCommand implements Callable<Integer> {
         @Option(
                 names = "--no-groups",
                 description = "Skip the checks of consumer groups and dead-letter queues. This is faster if the cluster"
@@ -51,16 +51,17 @@ public final class ClusterCommand extends CommandGroup {
 
         @Override
         public Integer call() {
-            var status = new DescribeCluster(!noGroups).run(common.access(), new EachBrokerGroup(common::say));
-            common.show(status, () -> text(status.health()) + Table.of(DescribeCluster.REPLICAS, status.rows()));
-            return status.health().problems().isEmpty() ? ExitCodes.OK : ExitCodes.PARTIAL;
+            var status = new DescribeCluster(!noGroups).run(common.access(), new BrokerGroupFanOut(common::note));
+            common.show(
+                    status, () -> text(status.health()) + TerminalTable.of(DescribeCluster.REPLICAS, status.rows()));
+            return status.health().problems().isEmpty() ? CliExitCodes.OK : CliExitCodes.PARTIAL;
         }
 
         private static String text(ClusterHealth health) {
             StringBuilder text = new StringBuilder();
             String newline = System.lineSeparator();
             health.problems().forEach(problem -> text.append("!! " + problem + newline));
-            health.notes().forEach(note -> text.append("note: " + ControlCharacters.shown(note) + newline));
+            health.notes().forEach(note -> text.append("note: " + ControlCharEscaper.shown(note) + newline));
             return text.isEmpty() ? "" : text + newline;
         }
     }

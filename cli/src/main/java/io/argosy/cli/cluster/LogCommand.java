@@ -1,49 +1,49 @@
 package io.argosy.cli.cluster;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.argosy.admin.CliExitCodes;
 import io.argosy.admin.CommandFailure;
-import io.argosy.admin.ExitCodes;
 import io.argosy.admin.format.Durations;
-import io.argosy.admin.format.Json;
-import io.argosy.admin.format.Words;
+import io.argosy.admin.format.JsonDocuments;
+import io.argosy.admin.format.TextFormatting;
+import io.argosy.broker.state.command.CancelPendingMessage;
 import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.ConditionalEnqueue;
 import io.argosy.broker.state.command.ConfigureBrokerGroup;
-import io.argosy.broker.state.command.ConfigureGroup;
+import io.argosy.broker.state.command.ConfigureConsumerGroup;
 import io.argosy.broker.state.command.ConfigureTopic;
+import io.argosy.broker.state.command.CopyPendingToStore;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
-import io.argosy.broker.state.command.Forget;
-import io.argosy.broker.state.command.Hold;
-import io.argosy.broker.state.command.HoldCompact;
-import io.argosy.broker.state.command.Keep;
-import io.argosy.broker.state.command.KeepFilters;
-import io.argosy.broker.state.command.KeptFilter;
-import io.argosy.broker.state.command.NoteChange;
+import io.argosy.broker.state.command.EnqueueCondition;
+import io.argosy.broker.state.command.EnqueuePendingCompact;
+import io.argosy.broker.state.command.ExpirePendingOutcomes;
+import io.argosy.broker.state.command.ExtendTopicToGroup;
 import io.argosy.broker.state.command.PublishBatch;
-import io.argosy.broker.state.command.PublishMulti;
-import io.argosy.broker.state.command.RaiseLevel;
+import io.argosy.broker.state.command.PublishMultiQueue;
+import io.argosy.broker.state.command.RaiseFeatureLevel;
+import io.argosy.broker.state.command.RecordAuditEvent;
 import io.argosy.broker.state.command.RecordConsumers;
-import io.argosy.broker.state.command.Release;
-import io.argosy.broker.state.command.ReleaseCompact;
-import io.argosy.broker.state.command.ReplaceSettings;
+import io.argosy.broker.state.command.ReplaceClusterSettings;
 import io.argosy.broker.state.command.ResolveDeletion;
+import io.argosy.broker.state.command.RetainFilters;
+import io.argosy.broker.state.command.RetainedFilter;
 import io.argosy.broker.state.command.SettingsVersion;
-import io.argosy.broker.state.command.SpreadTopic;
+import io.argosy.broker.state.command.StorePending;
+import io.argosy.broker.state.command.StorePendingCompact;
 import io.argosy.broker.state.command.TrimLog;
-import io.argosy.broker.state.command.Until;
-import io.argosy.broker.state.command.Withdraw;
-import io.argosy.broker.state.group.DeleteGroup;
-import io.argosy.broker.state.group.ForgetTopic;
-import io.argosy.broker.state.message.MessageScan;
-import io.argosy.cli.basics.CommandGroup;
+import io.argosy.broker.state.group.DeleteConsumerGroup;
+import io.argosy.broker.state.group.DeleteTopicProgress;
+import io.argosy.broker.state.message.MessageScanner;
+import io.argosy.cli.basics.ParentCommand;
 import io.argosy.cli.output.OfflineCommand;
-import io.argosy.raft.Entry;
 import io.argosy.raft.EntryType;
+import io.argosy.raft.LogEntry;
 import io.argosy.raft.Membership;
 import io.argosy.raft.storage.FileSystemDisk;
 import io.argosy.raft.storage.SegmentDump;
 import io.argosy.wire.batch.CompactBatch;
-import io.argosy.wire.batch.CompactCursor;
+import io.argosy.wire.batch.CompactBatchCursor;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -64,7 +64,7 @@ import picocli.CommandLine.Parameters;
         description = "Inspects the log files of a replica.",
         subcommands = LogCommand.Dump.class,
         footer = "argosy log dump /var/lib/argosy/data")
-public final class LogCommand extends CommandGroup {
+public final class LogCommand extends ParentCommand {
 
     /** {@code argosy log dump}: prints the entries of log segments, offline and read-only. */
     @picocli.CommandLine.Command(
@@ -105,9 +105,9 @@ public final class LogCommand extends CommandGroup {
                 }
             }
             if (lastIndex > 0 && from > lastIndex) {
-                common.say("nothing to print: the log ends at index " + lastIndex + ", but --from is " + from);
+                common.note("nothing to print: the log ends at index " + lastIndex + ", but --from is " + from);
             }
-            return damaged ? ExitCodes.PARTIAL : ExitCodes.OK;
+            return damaged ? CliExitCodes.PARTIAL : CliExitCodes.OK;
         }
 
         private List<Path> segments() {
@@ -126,9 +126,9 @@ public final class LogCommand extends CommandGroup {
             }
         }
 
-        private void print(Path segment, SegmentDump.Item item) {
-            ObjectNode body = Json.object().put("position", item.position());
-            if (item instanceof SegmentDump.Segment head) {
+        private void print(Path segment, SegmentDump.DumpItem item) {
+            ObjectNode body = JsonDocuments.object().put("position", item.position());
+            if (item instanceof SegmentDump.FileHeader head) {
                 body.put("item", "segment")
                         .put("file", segment.toString())
                         .put("firstIndex", head.firstIndex())
@@ -139,7 +139,7 @@ public final class LogCommand extends CommandGroup {
             } else if (item instanceof SegmentDump.Truncation cut) {
                 body.put("item", "truncation").put("fromIndex", cut.fromIndex());
                 emit(body, at(item) + "truncated: entries from " + cut.fromIndex() + " onward are discarded");
-            } else if (item instanceof SegmentDump.Damaged bad) {
+            } else if (item instanceof SegmentDump.CorruptData bad) {
                 if (bad.position() == 0
                         && !SEGMENT_NAME.matcher(segment.toString()).find()) {
                     throw CommandFailure.usage(
@@ -148,11 +148,11 @@ public final class LogCommand extends CommandGroup {
                 damaged = true;
                 body.put("item", "damage").put("detail", bad.detail());
                 emit(body, "!!" + at(item) + "CORRUPTION: " + bad.detail());
-            } else if (item instanceof SegmentDump.Rest) {
+            } else if (item instanceof SegmentDump.TrailingData) {
                 body.put("item", "rest");
                 emit(body, at(item) + "no valid record from here on: a torn write, or old contents of a reused file");
-            } else if (item instanceof SegmentDump.Found found) {
-                Entry entry = found.entry();
+            } else if (item instanceof SegmentDump.IntactEntry found) {
+                LogEntry entry = found.entry();
                 lastIndex = Math.max(lastIndex, entry.index());
                 if (entry.index() >= from && entry.index() <= to) {
                     entry(body, entry, item);
@@ -162,7 +162,7 @@ public final class LogCommand extends CommandGroup {
             }
         }
 
-        private void entry(ObjectNode body, Entry entry, SegmentDump.Item item) {
+        private void entry(ObjectNode body, LogEntry entry, SegmentDump.DumpItem item) {
             body.put("item", "entry")
                     .put("index", entry.index())
                     .put("term", entry.term())
@@ -179,7 +179,7 @@ public final class LogCommand extends CommandGroup {
             emit(body, at(item) + entry.index() + "@" + entry.term() + " " + entry.type() + " " + text);
         }
 
-        private String describe(ObjectNode body, Entry entry) {
+        private String describe(ObjectNode body, LogEntry entry) {
             if (entry.type() == EntryType.NOOP) {
                 return "start of the term";
             }
@@ -195,10 +195,10 @@ public final class LogCommand extends CommandGroup {
             String details = switch (kind) {
                 case PUBLISH -> publish(body, PublishBatch.of(payload));
                 case PUBLISH_COMPACT -> publish(body, CompactBatch.of(payload));
-                case PUBLISH_MULTI -> publish(body, PublishMulti.decode(payload));
+                case PUBLISH_MULTI -> publish(body, PublishMultiQueue.decode(payload));
                 case CREATE_TOPIC -> {
-                    if (SpreadTopic.isIn(payload)) {
-                        SpreadTopic spread = SpreadTopic.decode(payload);
+                    if (ExtendTopicToGroup.matches(payload)) {
+                        ExtendTopicToGroup spread = ExtendTopicToGroup.decode(payload);
                         body.put("topic", spread.name());
                         yield spread.name() + " " + spread.settings() + " readers="
                                 + spread.readers().size();
@@ -229,7 +229,7 @@ public final class LogCommand extends CommandGroup {
                 }
                 case CONSUME -> entry.payloadBytes() + " bytes of consumer offsets";
                 case CONFIGURE -> {
-                    if (ConfigureBrokerGroup.isIn(payload)) {
+                    if (ConfigureBrokerGroup.matches(payload)) {
                         String stage =
                                 ConfigureBrokerGroup.decode(payload).stage().name();
                         body.put("stage", stage);
@@ -240,23 +240,24 @@ public final class LogCommand extends CommandGroup {
                     yield change.name() + " " + change.settings();
                 }
                 case RELEASE -> {
-                    Release release = Release.decode(payload);
-                    if (release.cause() instanceof Release.Together together) {
+                    ConditionalEnqueue release = ConditionalEnqueue.decode(payload);
+                    if (release.cause() instanceof ConditionalEnqueue.AtomicSend together) {
                         var places = body.putArray("places");
-                        together.places()
+                        together.targets()
                                 .forEach(place -> places.addObject()
                                         .put("topicId", place.topicId())
                                         .put("queueId", place.queueId())
                                         .put("messages", place.count()));
                         body.put("acknowledged", together.settled().size());
                         yield "atomic send of " + release.messages().count() + " messages, for "
-                                + together.places() + ", acknowledging "
+                                + together.targets() + ", acknowledging "
                                 + together.settled().size();
                     }
                     if (release.cause().movedMessage().isEmpty()) {
                         yield "due now: " + publish(body, release.messages());
                     }
-                    Release.Settled cause = release.cause().movedMessage().get();
+                    ConditionalEnqueue.LeasedMessage cause =
+                            release.cause().movedMessage().get();
                     body.put("consumerGroup", cause.group())
                             .put("fromTopicId", cause.topicId())
                             .put("fromQueueId", cause.queueId())
@@ -266,11 +267,11 @@ public final class LogCommand extends CommandGroup {
                             + publish(body, release.messages());
                 }
                 case HOLD -> {
-                    Hold hold = Hold.decode(payload);
-                    yield untils(body, hold.untils()) + publish(body, hold.messages());
+                    StorePending hold = StorePending.decode(payload);
+                    yield untils(body, hold.conditions()) + publish(body, hold.messages());
                 }
                 case HOLD_COMPACT -> {
-                    HoldCompact hold = HoldCompact.decode(payload);
+                    StorePendingCompact hold = StorePendingCompact.decode(payload);
                     yield untils(
                                     body,
                                     IntStream.range(0, hold.batch().count())
@@ -279,64 +280,67 @@ public final class LogCommand extends CommandGroup {
                             + publish(body, hold.batch());
                 }
                 case RELEASE_COMPACT ->
-                    "due now: " + publish(body, ReleaseCompact.decode(payload).batch());
+                    "due now: "
+                            + publish(
+                                    body, EnqueuePendingCompact.decode(payload).batch());
                 case WITHDRAW -> {
-                    long ticket = Withdraw.decode(payload).ticket();
+                    long ticket = CancelPendingMessage.decode(payload).ticket();
                     body.put("ofEntry", ticket >>> 16);
                     yield "of entry " + (ticket >>> 16);
                 }
                 case FORGET -> {
-                    int count = Forget.decode(payload).tickets().size();
+                    int count = ExpirePendingOutcomes.decode(payload).tickets().size();
                     body.put("messages", count);
                     yield "outcomes of " + count + " pending messages";
                 }
                 case KEEP -> {
-                    int count = Keep.decode(payload).count();
+                    int count = CopyPendingToStore.decode(payload).count();
                     body.put("messages", count);
                     yield count + " pending messages moved to the state store";
                 }
                 case CONFIGURE_GROUP -> {
-                    ConfigureGroup change = ConfigureGroup.decode(payload);
+                    ConfigureConsumerGroup change = ConfigureConsumerGroup.decode(payload);
                     body.put("consumerGroup", change.name());
                     yield change.name() + " " + change.settings();
                 }
                 case DELETE_GROUP -> {
-                    String group = DeleteGroup.decode(payload).name();
+                    String group = DeleteConsumerGroup.decode(payload).name();
                     body.put("consumerGroup", group);
                     yield group;
                 }
                 case RECORD_CONSUMERS ->
                     RecordConsumers.decode(payload).changes().size() + " consumer records";
                 case FORGET_TOPIC -> {
-                    ForgetTopic forget = ForgetTopic.decode(payload);
+                    DeleteTopicProgress forget = DeleteTopicProgress.decode(payload);
                     body.put("consumerGroup", forget.group()).put("topicId", forget.topicId());
                     yield forget.group() + " topic=" + forget.topicId();
                 }
                 case KEEP_FILTERS -> {
-                    KeepFilters filters = KeepFilters.decode(payload);
+                    RetainFilters filters = RetainFilters.decode(payload);
                     body.put("consumerGroup", filters.group()).put("topicId", filters.topicId());
                     var list = body.putArray("filters");
                     filters.filters().forEach(filter -> list.add(filter.expression()));
                     yield filters.group() + " topic=" + filters.topicId() + " "
                             + filters.filters().stream()
-                                    .map(KeptFilter::expression)
+                                    .map(RetainedFilter::expression)
                                     .collect(Collectors.joining("; "));
                 }
                 case REPLACE_SETTINGS -> {
-                    SettingsVersion version = ReplaceSettings.decode(payload).version();
+                    SettingsVersion version =
+                            ReplaceClusterSettings.decode(payload).version();
                     body.put("home", version.home()).put("version", version.version());
                     yield "version=" + version.version() + " home=" + version.home();
                 }
                 case NOTE_CHANGE -> {
-                    long about = NoteChange.decode(payload).about();
-                    if (about == NoteChange.NEW) {
+                    long about = RecordAuditEvent.decode(payload).eventNumber();
+                    if (about == RecordAuditEvent.NEW) {
                         yield "audit event for an operator's change";
                     }
                     body.put("change", about);
                     yield "outcome of change " + about;
                 }
                 case RAISE_LEVEL -> {
-                    int level = RaiseLevel.decode(payload).level();
+                    int level = RaiseFeatureLevel.decode(payload).level();
                     body.put("level", level);
                     yield "to " + level;
                 }
@@ -344,15 +348,15 @@ public final class LogCommand extends CommandGroup {
             return kind + " " + time + " " + details;
         }
 
-        private static String untils(ObjectNode body, List<Until> untils) {
+        private static String untils(ObjectNode body, List<EnqueueCondition> untils) {
             var dues = body.putArray("due");
             untils.forEach(until -> dues.add(Instant.ofEpochMilli(until.code()).toString()));
-            return untils.get(0) instanceof Until.Time due
+            return untils.get(0) instanceof EnqueueCondition.Time due
                     ? "from " + Instant.ofEpochMilli(due.millis()) + " on: "
                     : "once its transaction is committed: ";
         }
 
-        private String publish(ObjectNode body, PublishMulti multi) {
+        private String publish(ObjectNode body, PublishMultiQueue multi) {
             var batches = body.putArray("batches");
             StringBuilder text = new StringBuilder("batches=" + multi.batches().size());
             for (CompactBatch batch : multi.batches()) {
@@ -373,7 +377,7 @@ public final class LogCommand extends CommandGroup {
                     + batch.sequence());
             if (messages) {
                 var list = body.putArray("messages");
-                CompactCursor cursor = batch.cursor();
+                CompactBatchCursor cursor = batch.cursor();
                 while (cursor.next()) {
                     String id = batch.messageId(cursor.ordinal());
                     list.addObject().put("messageId", id).put("bodyBytes", cursor.bodyLength());
@@ -389,7 +393,7 @@ public final class LogCommand extends CommandGroup {
                     "topic=" + batch.topicId() + " queue=" + batch.queueId() + " messages=" + batch.count());
             if (messages) {
                 var list = body.putArray("messages");
-                MessageScan scan = new MessageScan();
+                MessageScanner scan = new MessageScanner();
                 for (int i = 0; i < batch.count(); i++) {
                     if (!scan.scan(batch.message(i))) {
                         throw new IllegalArgumentException("message " + i + ": " + scan.problem());
@@ -409,8 +413,8 @@ public final class LogCommand extends CommandGroup {
             return System.lineSeparator() + "      " + message + " body=" + bodyBytes + " bytes";
         }
 
-        private static String at(SegmentDump.Item item) {
-            return Words.format("%12d  ", item.position());
+        private static String at(SegmentDump.DumpItem item) {
+            return TextFormatting.format("%12d  ", item.position());
         }
 
         private void emit(ObjectNode body, String line) {

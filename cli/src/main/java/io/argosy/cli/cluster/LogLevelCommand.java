@@ -2,7 +2,7 @@ package io.argosy.cli.cluster;
 
 import io.argosy.admin.AdminClient;
 import io.argosy.admin.format.Durations;
-import io.argosy.admin.format.Json;
+import io.argosy.admin.format.JsonDocuments;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.proto.v1.SetLogLevelRequest;
 import java.time.Duration;
@@ -19,7 +19,7 @@ import picocli.CommandLine.Parameters;
                     + " replica restarts."
         },
         footer = "argosy raft log-level debug --replica 2 --of raft --for 10m")
-final class LogLevelCommand extends OnReplica {
+final class LogLevelCommand extends SingleReplicaCommand {
 
     /** The logging levels, in lower case as on the command line. */
     enum Level {
@@ -55,9 +55,9 @@ final class LogLevelCommand extends OnReplica {
                 .setForMillis(time.toMillis())
                 .build();
         ask(admin, group, stub -> stub.setLogLevel(request));
-        common.tell(
+        common.showText(
                 "LogLevelSet",
-                Json.object()
+                JsonDocuments.object()
                         .put("replicaId", id)
                         .put("level", level.name())
                         .put("part", part)

@@ -2,13 +2,13 @@ package io.argosy.cli.cluster;
 
 import io.argosy.admin.AdminClient;
 import io.argosy.admin.CommandFailure;
-import io.argosy.admin.change.Change;
-import io.argosy.admin.change.GroupReplicas;
+import io.argosy.admin.change.ClusterChange;
+import io.argosy.admin.change.MembershipOperations;
 import io.argosy.admin.change.TransferLeadership;
-import io.argosy.admin.format.Json;
-import io.argosy.admin.health.SeenReplica;
+import io.argosy.admin.format.JsonDocuments;
+import io.argosy.admin.health.ObservedReplica;
 import io.argosy.cli.connection.ChangeCommand;
-import io.argosy.cli.connection.OnBrokerGroup;
+import io.argosy.cli.connection.SingleBrokerGroupCommand;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.proto.v1.DescribeReplicaResponse;
 import io.argosy.proto.v1.FlushMode;
@@ -37,14 +37,14 @@ final class MembershipCommands {
                         + " been used in the broker group."
             },
             footer = "argosy raft add --replica 4 --peer broker4:10912")
-    static final class Add extends OnReplica {
+    static final class Add extends SingleReplicaCommand {
         @Mixin
-        private final NewReplica replica = new NewReplica();
+        private final ReplicaAddressOptions replica = new ReplicaAddressOptions();
 
         @Override
         protected void run(AdminClient admin, Group group) {
             replica.addTo(admin, group, id);
-            tell("ReplicaAdded", "replica " + id + " is a learner now; next: argosy raft promote");
+            printResult("ReplicaAdded", "replica " + id + " is a learner now; next: argosy raft promote");
         }
     }
 
@@ -53,7 +53,7 @@ final class MembershipCommands {
             name = "promote",
             description = {"Promotes a learner to a voter once it has caught up."},
             footer = "argosy raft promote --replica 4")
-    static final class Promote extends OnReplica {
+    static final class Promote extends SingleReplicaCommand {
         @Option(
                 names = "--wait",
                 paramLabel = "DURATION",
@@ -63,8 +63,8 @@ final class MembershipCommands {
 
         @Override
         protected void run(AdminClient admin, Group group) {
-            GroupReplicas.promote(admin, group, id, wait, System::nanoTime, common::say);
-            tell("ReplicaPromoted", "replica " + id + " is a voter now");
+            MembershipOperations.promote(admin, group, id, wait, System::nanoTime, common::note);
+            printResult("ReplicaPromoted", "replica " + id + " is a voter now");
         }
     }
 
@@ -76,11 +76,11 @@ final class MembershipCommands {
                 "If the replica is the leader, it transfers leadership first."
             },
             footer = "argosy raft remove --replica 3")
-    static final class Remove extends OnReplica {
+    static final class Remove extends SingleReplicaCommand {
         @Override
         protected void run(AdminClient admin, Group group) {
-            GroupReplicas.remove(admin, group, id);
-            tell("ReplicaRemoved", "replica " + id + " is removed; its process can be stopped");
+            MembershipOperations.remove(admin, group, id);
+            printResult("ReplicaRemoved", "replica " + id + " is removed; its process can be stopped");
         }
     }
 
@@ -93,7 +93,7 @@ final class MembershipCommands {
                 "If the command is interrupted, you can safely run it again."
             },
             footer = "argosy raft replace --replica 3 --with 4 --peer broker4:10912")
-    static final class Replace extends OnReplica {
+    static final class Replace extends SingleReplicaCommand {
         @Option(
                 names = "--with",
                 required = true,
@@ -103,7 +103,7 @@ final class MembershipCommands {
         private int newId;
 
         @Mixin
-        private final NewReplica replica = new NewReplica();
+        private final ReplicaAddressOptions replica = new ReplicaAddressOptions();
 
         @Option(
                 names = "--wait",
@@ -113,35 +113,35 @@ final class MembershipCommands {
         private Duration wait = Duration.ZERO;
 
         @Override
-        protected void checkWords() {
+        protected void validateArgs() {
             CommandFailure.usageIf(
                     id == newId, "replica " + id + " cannot replace itself: set --with to an ID that was never used");
         }
 
         @Override
         protected void run(AdminClient admin, Group group) {
-            GroupReplicas.checkMember(admin, group, id);
+            MembershipOperations.checkMember(admin, group, id);
             DescribeReplicaResponse now = admin.describe(group);
-            Optional<MemberInfo> member = SeenReplica.member(now, newId);
+            Optional<MemberInfo> member = ObservedReplica.member(now, newId);
             if (member.filter(MemberInfo::getVoter).isPresent()) {
-                throw CommandFailure.refused("replica " + newId + " is already a voter, so it cannot replace replica "
+                throw CommandFailure.rejected("replica " + newId + " is already a voter, so it cannot replace replica "
                         + id + ". Set --with to an ID that was never used. If you only want to finish an interrupted"
                         + " replacement or to reduce the number of voters, run 'argosy raft remove --replica " + id
                         + "'");
             }
             if (member.isPresent() && !member.get().getPeerAddress().equals(replica.peer())) {
-                throw CommandFailure.refused("replica ID " + newId
+                throw CommandFailure.rejected("replica ID " + newId
                         + " is already used by a member at an address other than " + replica.peer()
                         + ". Choose an ID that was never used, or remove replica " + id + " with 'argosy raft remove'");
             }
             if (member.isEmpty()) {
                 replica.addTo(admin, group, newId);
-                common.say("replica " + newId + " is a learner and is catching up");
+                common.note("replica " + newId + " is a learner and is catching up");
             }
-            GroupReplicas.promote(admin, group, newId, wait, System::nanoTime, common::say);
-            common.say("replica " + newId + " is a voter");
-            GroupReplicas.remove(admin, group, id);
-            tell("ReplicaReplaced", "replica " + newId + " has replaced replica " + id);
+            MembershipOperations.promote(admin, group, newId, wait, System::nanoTime, common::note);
+            common.note("replica " + newId + " is a voter");
+            MembershipOperations.remove(admin, group, id);
+            printResult("ReplicaReplaced", "replica " + newId + " has replaced replica " + id);
         }
     }
 
@@ -153,7 +153,7 @@ final class MembershipCommands {
                 "The replica with the highest priority automatically becomes leader once it has caught up."
             },
             footer = "argosy raft priority --replica 1 --priority 200")
-    static final class Priority extends OnReplica {
+    static final class Priority extends SingleReplicaCommand {
         @Option(
                 names = "--priority",
                 required = true,
@@ -164,8 +164,8 @@ final class MembershipCommands {
 
         @Override
         protected void run(AdminClient admin, Group group) {
-            GroupReplicas.prioritise(admin, group, id, priority);
-            tell("ReplicaPrioritised", "replica " + id + " has priority " + priority);
+            MembershipOperations.setPriority(admin, group, id, priority);
+            printResult("ReplicaPrioritised", "replica " + id + " has priority " + priority);
         }
     }
 
@@ -180,7 +180,7 @@ final class MembershipCommands {
                         + " disk write at the same time."
             },
             footer = "argosy raft flush fsync")
-    static final class Flush extends OnBrokerGroup {
+    static final class Flush extends SingleBrokerGroupCommand {
         /** The flush modes, in lower case as on the command line. */
         private enum Mode {
             fsync,
@@ -193,8 +193,9 @@ final class MembershipCommands {
         @Override
         protected void run(AdminClient admin, Group group) {
             FlushMode asked = mode == Mode.fsync ? FlushMode.FLUSH_MODE_FSYNC : FlushMode.FLUSH_MODE_ASYNC;
-            GroupReplicas.flush(admin, group, asked);
-            common.tell("FlushChanged", Json.object().put("flush", mode.name()), "flush mode is now " + mode);
+            MembershipOperations.flush(admin, group, asked);
+            common.showText(
+                    "FlushChanged", JsonDocuments.object().put("flush", mode.name()), "flush mode is now " + mode);
         }
     }
 
@@ -216,7 +217,7 @@ final class MembershipCommands {
         private int to;
 
         @Override
-        protected Change change() {
+        protected ClusterChange change() {
             return new TransferLeadership(to);
         }
     }

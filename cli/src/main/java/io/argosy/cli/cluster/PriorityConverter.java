@@ -1,6 +1,6 @@
 package io.argosy.cli.cluster;
 
-import io.argosy.raft.Member;
+import io.argosy.raft.RaftMember;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
@@ -11,13 +11,13 @@ final class PriorityConverter implements ITypeConverter<Integer> {
     public Integer convert(String text) {
         try {
             int priority = Integer.parseInt(text);
-            if (priority >= 0 && priority <= Member.PRIORITY_MAX) {
+            if (priority >= 0 && priority <= RaftMember.PRIORITY_MAX) {
                 return priority;
             }
         } catch (NumberFormatException e) {
             // Reported by the exception below.
         }
         throw new TypeConversionException(
-                "'" + text + "' is not a priority: use a number from 0 to " + Member.PRIORITY_MAX);
+                "'" + text + "' is not a priority: use a number from 0 to " + RaftMember.PRIORITY_MAX);
     }
 }

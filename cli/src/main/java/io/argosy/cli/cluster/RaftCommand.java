@@ -3,9 +3,9 @@ package io.argosy.cli.cluster;
 import com.google.protobuf.ByteString;
 import io.argosy.admin.AdminClient;
 import io.argosy.admin.CommandFailure;
-import io.argosy.admin.format.Json;
-import io.argosy.cli.basics.CommandGroup;
-import io.argosy.cli.connection.OnCluster;
+import io.argosy.admin.format.JsonDocuments;
+import io.argosy.cli.basics.ParentCommand;
+import io.argosy.cli.connection.ClusterClientCommand;
 import io.argosy.proto.v1.BootstrapRequest;
 import io.argosy.proto.v1.BootstrapResponse;
 import java.time.Duration;
@@ -29,15 +29,15 @@ import picocli.CommandLine.Option;
             MembershipCommands.Priority.class,
             MembershipCommands.Flush.class,
             MembershipCommands.Transfer.class,
-            DrainCommand.class,
-            ReloadCommand.class,
+            DrainReplicaCommand.class,
+            ReloadConfigCommand.class,
             LogLevelCommand.class,
             ScrubCommand.class,
-            RecoverCommand.class,
-            FeaturesCommand.class
+            RecoverQuorumCommand.class,
+            FeatureLevelCommand.class
         },
         footer = "argosy raft status")
-public final class RaftCommand extends CommandGroup {
+public final class RaftCommand extends ParentCommand {
 
     /** {@code argosy raft bootstrap}: initializes a new broker group from empty replicas. */
     @Command(
@@ -49,7 +49,7 @@ public final class RaftCommand extends CommandGroup {
                         + " interrupted, run it again."
             },
             footer = "argosy raft bootstrap --admin broker1:10913 --secret-file cluster.secret")
-    static final class Bootstrap extends OnCluster implements Runnable {
+    static final class Bootstrap extends ClusterClientCommand implements Runnable {
         @Option(
                 names = "--admin",
                 required = true,
@@ -69,13 +69,13 @@ public final class RaftCommand extends CommandGroup {
             common.timeoutUnlessGiven(STARTING);
             try (AdminClient admin = common.admin()) {
                 ByteString before =
-                        admin.patiently(() -> admin.describeAt(address)).getGroupUuid();
-                BootstrapResponse answer = admin.patiently(() -> create(admin));
+                        admin.withRetries(() -> admin.describeAt(address)).getGroupUuid();
+                BootstrapResponse answer = admin.withRetries(() -> create(admin));
                 String uuid = HexFormat.of().formatHex(answer.getGroupUuid().toByteArray());
                 boolean existed = before.equals(answer.getGroupUuid());
-                common.tell(
+                common.showText(
                         "GroupCreated",
-                        Json.object().put("groupUuid", uuid).put("existed", existed),
+                        JsonDocuments.object().put("groupUuid", uuid).put("existed", existed),
                         (existed ? "group exists already: " : "created group ") + uuid);
             }
         }
@@ -85,7 +85,7 @@ public final class RaftCommand extends CommandGroup {
                 return admin.askAt(address, stub -> stub.bootstrap(BootstrapRequest.getDefaultInstance()));
             } catch (CommandFailure e) {
                 String reason = String.valueOf(e.getMessage());
-                throw e.isRefused() && reason.contains(SILENT_REPLICA) ? CommandFailure.silent(reason) : e;
+                throw e.isRejected() && reason.contains(SILENT_REPLICA) ? CommandFailure.noResponse(reason) : e;
             }
         }
     }

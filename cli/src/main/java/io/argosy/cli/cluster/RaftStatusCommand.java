@@ -2,16 +2,16 @@ package io.argosy.cli.cluster;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.argosy.admin.AdminClient;
-import io.argosy.admin.EachBrokerGroup;
-import io.argosy.admin.EachBrokerGroup.Part;
-import io.argosy.admin.format.Fields;
-import io.argosy.admin.format.Json;
-import io.argosy.admin.format.Look;
-import io.argosy.admin.format.Words;
-import io.argosy.admin.health.Leaderless;
-import io.argosy.admin.health.SeenReplica;
-import io.argosy.cli.connection.OnEachGroup;
-import io.argosy.cli.output.Table;
+import io.argosy.admin.BrokerGroupFanOut;
+import io.argosy.admin.BrokerGroupFanOut.GroupResult;
+import io.argosy.admin.format.ColumnLayout;
+import io.argosy.admin.format.JsonDocuments;
+import io.argosy.admin.format.OutputFields;
+import io.argosy.admin.format.TextFormatting;
+import io.argosy.admin.health.NoLeaderDiagnosis;
+import io.argosy.admin.health.ObservedReplica;
+import io.argosy.cli.connection.MultiBrokerGroupCommand;
+import io.argosy.cli.output.TerminalTable;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.ClusterDescription.Replica;
 import io.argosy.proto.v1.DescribeReplicaResponse;
@@ -33,14 +33,15 @@ import picocli.CommandLine.Command;
             "Exits with code 5 if a broker group has no leader."
         },
         footer = "argosy raft status")
-final class RaftStatusCommand extends OnEachGroup {
+final class RaftStatusCommand extends MultiBrokerGroupCommand {
 
     @Override
-    protected void run(AdminClient admin, EachBrokerGroup each) {
-        for (Part<Seen> part : each.look(admin, each.groups(admin), group -> look(admin, group))) {
+    protected void run(AdminClient admin, BrokerGroupFanOut each) {
+        for (GroupResult<GroupStatus> part :
+                each.query(admin, each.groups(admin), group -> fetchStatus(admin, group))) {
             show(part.answer().group, part.answer().problem, part.answer().drained);
             if (!part.answer().problem.isEmpty()) {
-                each.endPartial();
+                each.markPartial();
             }
         }
     }
@@ -50,25 +51,27 @@ final class RaftStatusCommand extends OnEachGroup {
      *
      * @param drained the IDs of the drained replicas
      */
-    private record Seen(DescribeReplicaResponse group, String problem, List<Integer> drained) {}
+    private record GroupStatus(DescribeReplicaResponse group, String problem, List<Integer> drained) {}
 
-    private static Seen look(AdminClient admin, Group group) {
+    private static GroupStatus fetchStatus(AdminClient admin, Group group) {
         DescribeReplicaResponse seen = admin.describe(group);
         if (seen.getLeaderId() != 0) {
             // The leader knows that a replica declines leadership, but not why, so ask those replicas directly.
             List<Replica> unwilling = group.replicas().stream()
-                    .filter(replica -> SeenReplica.progress(seen, replica.replicaId())
+                    .filter(replica -> ObservedReplica.progress(seen, replica.replicaId())
                             .filter(peer -> peer.getDiskSlow() && !peer.getSilent())
                             .isPresent())
                     .toList();
             Stream<DescribeReplicaResponse> own = admin.askEach(unwilling, AdminClient::describeReplica).stream()
                     .flatMap(said -> said.answer().stream());
-            return new Seen(seen, "", drained(Stream.concat(Stream.of(seen), own)));
+            return new GroupStatus(seen, "", drained(Stream.concat(Stream.of(seen), own)));
         }
         List<DescribeReplicaResponse> answers = admin.describeAll(group);
-        DescribeReplicaResponse best = Leaderless.knowsMost(answers).orElse(seen);
-        return new Seen(
-                best, Leaderless.leads(best) ? "" : Leaderless.problem(best, answers), drained(answers.stream()));
+        DescribeReplicaResponse best = NoLeaderDiagnosis.mostCurrent(answers).orElse(seen);
+        return new GroupStatus(
+                best,
+                NoLeaderDiagnosis.leads(best) ? "" : NoLeaderDiagnosis.problem(best, answers),
+                drained(answers.stream()));
     }
 
     private static List<Integer> drained(Stream<DescribeReplicaResponse> answers) {
@@ -82,12 +85,13 @@ final class RaftStatusCommand extends OnEachGroup {
      *
      * @param peer the member's replication progress, as seen by the queried replica
      */
-    private record Row(MemberInfo member, DescribeReplicaResponse seen, Optional<PeerProgress> peer, boolean drained) {
+    private record MemberRow(
+            MemberInfo member, DescribeReplicaResponse seen, Optional<PeerProgress> peer, boolean drained) {
 
         String state() {
             Function<PeerProgress, String> ofPeer = known -> RaftStatusCommand.state(
                     drained ? known.toBuilder().setDiskSlow(false).build() : known);
-            String state = isHere() ? "HERE" : told(ofPeer, "?");
+            String state = isHere() ? "HERE" : fromLeader(ofPeer, "?");
             return state + (drained ? ", drained" : "");
         }
 
@@ -99,7 +103,7 @@ final class RaftStatusCommand extends OnEachGroup {
          * Returns a value from the member's progress, or the fallback if the queried replica is not the leader. Only
          * the leader tracks progress.
          */
-        <V> V told(Function<PeerProgress, V> value, V otherwise) {
+        <V> V fromLeader(Function<PeerProgress, V> value, V otherwise) {
             return isSeenByLeader() ? peer.map(value).orElse(otherwise) : otherwise;
         }
 
@@ -111,8 +115,8 @@ final class RaftStatusCommand extends OnEachGroup {
         Optional<Long> match() {
             return isHere()
                     ? Optional.of(seen.getDurableIndex())
-                    : Optional.of(told(PeerProgress::getMatchIndex, 0L))
-                            .filter(index -> isSeenByLeader() && !told(PeerProgress::getNeverAnswered, false));
+                    : Optional.of(fromLeader(PeerProgress::getMatchIndex, 0L))
+                            .filter(index -> isSeenByLeader() && !fromLeader(PeerProgress::getNeverAnswered, false));
         }
 
         Optional<Long> lag() {
@@ -124,27 +128,27 @@ final class RaftStatusCommand extends OnEachGroup {
         }
     }
 
-    private static final Look KNOWN = Look.PLAIN.orElse("?");
+    private static final ColumnLayout KNOWN = ColumnLayout.PLAIN.orElse("?");
 
-    private static final Fields<Row> MEMBERS = new Fields<Row>()
-            .both("REPLICA", "replicaId", row -> row.member.getReplicaId(), Look.NAME)
-            .both("ROLE", "role", Row::role)
-            .both("PRIORITY", "priority", row -> row.member.getPriority(), Look.PLAIN.leftOut(1))
+    private static final OutputFields<MemberRow> MEMBERS = new OutputFields<MemberRow>()
+            .both("REPLICA", "replicaId", row -> row.member.getReplicaId(), ColumnLayout.NAME)
+            .both("ROLE", "role", MemberRow::role)
+            .both("PRIORITY", "priority", row -> row.member.getPriority(), ColumnLayout.PLAIN.leftOut(1))
             .json("matchIndex", row -> row.match().orElse(0L))
-            .column("MATCH", Row::match, KNOWN.leftOut(2))
+            .column("MATCH", MemberRow::match, KNOWN.leftOut(2))
             .json("lagEntries", row -> row.lag().orElse(-1L))
-            .column("LAG", Row::lag, KNOWN)
-            .both("STATE", "state", Row::state, Look.PLAIN.broken())
+            .column("LAG", MemberRow::lag, KNOWN)
+            .both("STATE", "state", MemberRow::state, ColumnLayout.PLAIN.wrapped())
             .json(
                     "caughtUp",
                     row -> row.isHere()
                             || row.peer
                                     .filter(peer -> peer.getCaughtUp() && !peer.getSilent())
                                     .isPresent())
-            .json("drained", Row::drained)
-            .json("silent", row -> row.told(PeerProgress::getSilent, false))
-            .json("silentMillis", row -> row.told(PeerProgress::getSilentMillis, 0L))
-            .json("neverAnswered", row -> row.told(PeerProgress::getNeverAnswered, false))
+            .json("drained", MemberRow::drained)
+            .json("silent", row -> row.fromLeader(PeerProgress::getSilent, false))
+            .json("silentMillis", row -> row.fromLeader(PeerProgress::getSilentMillis, 0L))
+            .json("neverAnswered", row -> row.fromLeader(PeerProgress::getNeverAnswered, false))
             .json(
                     "hollow",
                     row -> row.isHere()
@@ -153,14 +157,14 @@ final class RaftStatusCommand extends OnEachGroup {
             .json("address", row -> row.member.getPeerAddress());
 
     private void show(DescribeReplicaResponse seen, String problem, List<Integer> drained) {
-        List<Row> members = seen.getMembersList().stream()
-                .map(member -> new Row(
+        List<MemberRow> members = seen.getMembersList().stream()
+                .map(member -> new MemberRow(
                         member,
                         seen,
-                        SeenReplica.progress(seen, member.getReplicaId()),
+                        ObservedReplica.progress(seen, member.getReplicaId()),
                         drained.contains(member.getReplicaId())))
                 .toList();
-        ObjectNode body = Json.object()
+        ObjectNode body = JsonDocuments.object()
                 .put("group", seen.getGroupName())
                 .put("seenBy", seen.getReplicaId())
                 .put("leaderId", seen.getLeaderId())
@@ -175,7 +179,7 @@ final class RaftStatusCommand extends OnEachGroup {
         common.show("RaftStatus", body, () -> {
             String newline = System.lineSeparator();
             return (problem.isEmpty() ? "" : "!! " + problem + newline)
-                    + Words.format(
+                    + TextFormatting.format(
                             "group %s, term %d, leader %s, log up to %d, flush %s, seen by replica %d%n",
                             seen.getGroupName(),
                             seen.getTerm(),
@@ -183,7 +187,7 @@ final class RaftStatusCommand extends OnEachGroup {
                             seen.getLastIndex(),
                             flush(seen),
                             seen.getReplicaId())
-                    + Table.of(MEMBERS, members)
+                    + TerminalTable.of(MEMBERS, members)
                     + (seen.getRetiredIdsCount() == 0
                             ? ""
                             : "retired ids, which cannot be reused: " + seen.getRetiredIdsList() + newline);
@@ -212,7 +216,7 @@ final class RaftStatusCommand extends OnEachGroup {
 
     /** Describes how long a peer has been unresponsive. A new leader can measure this only from its own election. */
     private static String silence(PeerProgress peer) {
-        String span = Words.format("%.1f s", peer.getSilentMillis() / 1e3);
+        String span = TextFormatting.format("%.1f s", peer.getSilentMillis() / 1e3);
         if (!peer.getNeverAnswered()) {
             return "silent " + span;
         }

@@ -1,15 +1,15 @@
 package io.argosy.cli.cluster;
 
 import io.argosy.admin.AdminClient;
-import io.argosy.admin.AtOnce;
+import io.argosy.admin.BlockingDelays;
+import io.argosy.admin.BrokerGroupFanOut;
+import io.argosy.admin.BrokerGroupFanOut.GroupResult;
 import io.argosy.admin.CommandFailure;
-import io.argosy.admin.EachBrokerGroup;
-import io.argosy.admin.EachBrokerGroup.Part;
-import io.argosy.admin.Waits;
-import io.argosy.admin.format.Json;
-import io.argosy.admin.format.Words;
+import io.argosy.admin.ParallelRequests;
+import io.argosy.admin.format.JsonDocuments;
+import io.argosy.admin.format.TextFormatting;
 import io.argosy.admin.health.ClusterHealth;
-import io.argosy.cli.connection.OnEachGroup;
+import io.argosy.cli.connection.MultiBrokerGroupCommand;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.ClusterDescription.Replica;
 import io.argosy.proto.v1.DescribeReplicaResponse;
@@ -37,7 +37,7 @@ import picocli.CommandLine.Option;
             "Exits with code 5 if corruption remains or a replica could not be queried."
         },
         footer = {"argosy raft scrub", "argosy raft scrub --replica 2 --rate 50"})
-final class ScrubCommand extends OnEachGroup {
+final class ScrubCommand extends MultiBrokerGroupCommand {
 
     private static final Duration PAUSE = Duration.ofMillis(500);
     private static final long LINE_NANOS = TimeUnit.SECONDS.toNanos(2);
@@ -66,22 +66,23 @@ final class ScrubCommand extends OnEachGroup {
      * A scrub that was started on one replica. {@code before} is the number of scrubs that the replica had completed by
      * then.
      */
-    private record Asked(Replica replica, long before) {}
+    private record StartedScrub(Replica replica, long before) {}
 
     @Override
-    protected void checkWords() {
+    protected void validateArgs() {
         long unused = bytesPerSecond();
     }
 
     @Override
-    protected void run(AdminClient admin, EachBrokerGroup each) {
+    protected void run(AdminClient admin, BrokerGroupFanOut each) {
         List<Group> all = each.groups(admin);
-        List<Group> groups = id == 0 ? all : List.of(AdminClient.theOnly(all));
-        for (Part<Found> part : each.look(admin, groups, group -> scrub(admin, group, label(group, groups)))) {
-            Found found = part.answer();
+        List<Group> groups = id == 0 ? all : List.of(AdminClient.requireSingle(all));
+        for (GroupResult<ScrubResults> part :
+                each.query(admin, groups, group -> scrub(admin, group, label(group, groups)))) {
+            ScrubResults found = part.answer();
             show(part.group(), label(part.group(), groups), found.seen, found.failures);
             if (!found.failures.isEmpty() || found.seen.values().stream().anyMatch(s -> s.getOpenCount() > 0)) {
-                each.endPartial();
+                each.markPartial();
             }
         }
     }
@@ -92,18 +93,19 @@ final class ScrubCommand extends OnEachGroup {
     }
 
     /** The scrub results and errors of one broker group, by replica ID. */
-    private record Found(Map<Integer, ScrubResponse> seen, Map<Integer, String> failures) {}
+    private record ScrubResults(Map<Integer, ScrubResponse> seen, Map<Integer, String> failures) {}
 
-    private Found scrub(AdminClient admin, Group group, String label) {
+    private ScrubResults scrub(AdminClient admin, Group group, String label) {
         List<Replica> wanted = group.replicas().stream()
                 .filter(replica -> id == 0 || replica.replicaId() == id)
                 .toList();
-        CommandFailure.refusedIf(
+        CommandFailure.rejectIf(
                 wanted.isEmpty(),
                 "broker group " + group.name() + " has no replica " + id + ": 'argosy raft status' lists its replicas");
         Map<Integer, String> failures = new TreeMap<>();
-        Map<Integer, Asked> asked = new TreeMap<>();
-        var begun = AtOnce.ask(wanted, replica -> new Asked(replica, begin(admin, replica, bytesPerSecond())));
+        Map<Integer, StartedScrub> asked = new TreeMap<>();
+        var begun = ParallelRequests.ask(
+                wanted, replica -> new StartedScrub(replica, begin(admin, replica, bytesPerSecond())));
         for (int i = 0; i < wanted.size(); i++) {
             int replica = wanted.get(i).replicaId();
             try {
@@ -115,12 +117,12 @@ final class ScrubCommand extends OnEachGroup {
         Map<Integer, ScrubResponse> seen = await(admin, label, asked, failures);
         if (!failures.isEmpty()) {
             List<DescribeReplicaResponse> others = admin.describeAll(group);
-            failures.replaceAll((replica, problem) -> ClusterHealth.lastWords(replica, others)
+            failures.replaceAll((replica, problem) -> ClusterHealth.stopReason(replica, others)
                     .map(stopped -> "it shut itself down, exit code " + stopped.getExitCode() + ": "
                             + stopped.getReason() + ". Start it again")
                     .orElse(problem));
         }
-        return new Found(seen, failures);
+        return new ScrubResults(seen, failures);
     }
 
     /** Returns the {@code --rate} in bytes per second, or 0 to use the replica's configured rate. */
@@ -146,13 +148,13 @@ final class ScrubCommand extends OnEachGroup {
      * expired.
      */
     private Map<Integer, ScrubResponse> await(
-            AdminClient admin, String label, Map<Integer, Asked> asked, Map<Integer, String> failures) {
+            AdminClient admin, String label, Map<Integer, StartedScrub> asked, Map<Integer, String> failures) {
         Map<Integer, ScrubResponse> seen = new TreeMap<>();
         Map<Integer, Long> readNanos = new TreeMap<>();
         long nextLineNanos = System.nanoTime() + LINE_NANOS;
         while (true) {
             boolean waiting = false;
-            for (Asked one : asked.values()) {
+            for (StartedScrub one : asked.values()) {
                 int replica = one.replica.replicaId();
                 if (failures.containsKey(replica)) {
                     continue;
@@ -177,20 +179,20 @@ final class ScrubCommand extends OnEachGroup {
             }
             if (System.nanoTime() - nextLineNanos >= 0) {
                 nextLineNanos = System.nanoTime() + LINE_NANOS;
-                seen.forEach((replica, now) -> common.say(progress(label + replica, now)));
+                seen.forEach((replica, now) -> common.note(progress(label + replica, now)));
             }
-            Waits.sleep(PAUSE);
+            BlockingDelays.sleep(PAUSE);
         }
     }
 
     private static String progress(String replica, ScrubResponse now) {
-        return Words.format(
+        return TextFormatting.format(
                 "%s: %,d of %,d bytes read, %d damaged, %d repaired",
                 replica, now.getDoneBytes(), now.getTotalBytes(), now.getDamaged(), now.getRepaired());
     }
 
     private void show(Group group, String label, Map<Integer, ScrubResponse> seen, Map<Integer, String> failures) {
-        var body = Json.object().put("group", group.name());
+        var body = JsonDocuments.object().put("group", group.name());
         var list = body.putArray("replicas");
         StringBuilder text = new StringBuilder();
         seen.forEach((replica, now) -> {

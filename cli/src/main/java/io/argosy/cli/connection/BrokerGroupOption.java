@@ -1,6 +1,6 @@
 package io.argosy.cli.connection;
 
-import io.argosy.admin.EachBrokerGroup;
+import io.argosy.admin.BrokerGroupFanOut;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -22,7 +22,7 @@ public final class BrokerGroupOption {
      *
      * @param say receives notes and warnings
      */
-    public EachBrokerGroup each(Consumer<String> say) {
-        return new EachBrokerGroup(say, names);
+    public BrokerGroupFanOut each(Consumer<String> say) {
+        return new BrokerGroupFanOut(say, names);
     }
 }

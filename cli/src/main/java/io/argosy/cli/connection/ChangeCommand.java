@@ -1,26 +1,26 @@
 package io.argosy.cli.connection;
 
 import io.argosy.admin.AdminClient;
-import io.argosy.admin.EachBrokerGroup;
-import io.argosy.admin.change.Change;
+import io.argosy.admin.BrokerGroupFanOut;
+import io.argosy.admin.change.ClusterChange;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** A command that builds a {@link Change} from its options, applies it and prints the result. */
-public abstract class ChangeCommand extends OnEachGroup {
+/** A command that builds a {@link ClusterChange} from its options, applies it and prints the result. */
+public abstract class ChangeCommand extends MultiBrokerGroupCommand {
 
-    private @Nullable Change change;
+    private @Nullable ClusterChange change;
 
     /** Returns the change that the options describe. Called before the cluster is contacted. */
-    protected abstract Change change();
+    protected abstract ClusterChange change();
 
     @Override
-    protected final void checkWords() {
+    protected final void validateArgs() {
         change = change();
     }
 
     @Override
-    protected final void run(AdminClient admin, EachBrokerGroup each) {
+    protected final void run(AdminClient admin, BrokerGroupFanOut each) {
         common.show(Objects.requireNonNull(change).apply(admin, each));
     }
 }

@@ -1,19 +1,19 @@
 package io.argosy.cli.dlq;
 
 import io.argosy.admin.AdminClient;
+import io.argosy.admin.BrokerGroupFanOut;
 import io.argosy.admin.CommandFailure;
-import io.argosy.admin.EachBrokerGroup;
-import io.argosy.admin.QueueReading;
-import io.argosy.admin.format.Fields;
-import io.argosy.admin.format.Look;
+import io.argosy.admin.TopicBrowser;
+import io.argosy.admin.format.ColumnLayout;
+import io.argosy.admin.format.OutputFields;
 import io.argosy.admin.query.CountDeadLetters;
-import io.argosy.admin.query.LetterReading;
-import io.argosy.admin.query.ShownMessage;
-import io.argosy.cli.basics.CommandGroup;
-import io.argosy.cli.connection.OnCluster;
-import io.argosy.cli.connection.OnEachGroup;
+import io.argosy.admin.query.DeadLetterQueueReader;
+import io.argosy.admin.query.DisplayMessage;
+import io.argosy.cli.basics.ParentCommand;
+import io.argosy.cli.connection.ClusterClientCommand;
+import io.argosy.cli.connection.MultiBrokerGroupCommand;
 import io.argosy.client.ReceivedMessage;
-import io.argosy.wire.name.LetterProperties;
+import io.argosy.wire.name.DeadLetterProperties;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -34,12 +34,12 @@ import picocli.CommandLine.Parameters;
         subcommands = {
             DlqCommand.ListAll.class,
             DlqCommand.Show.class,
-            ReasonsCommand.class,
-            RedriveCommand.class,
-            BuryCommand.class
+            DlqReasonsCommand.class,
+            DlqRedriveCommand.class,
+            MoveToDlqCommand.class
         },
         footer = {"argosy dlq list", "argosy dlq redrive billing --only-this-group"})
-public final class DlqCommand extends CommandGroup {
+public final class DlqCommand extends ParentCommand {
 
     private static final int BODY_CHARS_MAX = 60;
 
@@ -53,7 +53,7 @@ public final class DlqCommand extends CommandGroup {
                         + " earlier and then failed again."
             },
             footer = {"argosy dlq list", "argosy dlq list --waiting"})
-    static final class ListAll extends OnEachGroup {
+    static final class ListAll extends MultiBrokerGroupCommand {
         @Parameters(arity = "0..1", paramLabel = "GROUP", description = "List only this consumer group")
         private String group = "";
 
@@ -61,7 +61,7 @@ public final class DlqCommand extends CommandGroup {
         private boolean waiting;
 
         @Override
-        protected void run(AdminClient admin, EachBrokerGroup each) {
+        protected void run(AdminClient admin, BrokerGroupFanOut each) {
             var rows = new CountDeadLetters(group).run(admin, each);
             rows.items().removeIf(row -> waiting && row.waiting().orElse(row.all()) == 0);
             common.output().list(rows);
@@ -76,7 +76,7 @@ public final class DlqCommand extends CommandGroup {
                 "With -o json, the output contains each complete message."
             },
             footer = {"argosy dlq show billing", "argosy dlq show billing --count 10 -o json"})
-    static final class Show extends OnCluster implements Runnable {
+    static final class Show extends ClusterClientCommand implements Runnable {
         @Parameters(index = "0", paramLabel = "GROUP", description = "Name of the consumer group")
         private String group = "";
 
@@ -92,19 +92,19 @@ public final class DlqCommand extends CommandGroup {
         @Override
         public void run() {
             List<ReceivedMessage> letters = read();
-            CommandFailure.refusedIf(
+            CommandFailure.rejectIf(
                     id != null && letters.isEmpty(),
                     "consumer group " + group + " has no dead-letter message with the ID " + id);
             if (letters.isEmpty() && common.output().isTable()) {
-                common.say("argosy: there are no dead-letter messages for consumer group " + group);
+                common.note("argosy: there are no dead-letter messages for consumer group " + group);
             }
             common.output()
-                    .list("DeadLetter", letters.stream().map(ShownMessage::of).toList(), FIELDS);
+                    .list("DeadLetter", letters.stream().map(DisplayMessage::of).toList(), FIELDS);
         }
 
         private List<ReceivedMessage> read() {
             List<ReceivedMessage> letters = new ArrayList<>();
-            LetterReading.read(common.access(), group, QueueReading.start("beginning"), letter -> {
+            DeadLetterQueueReader.read(common.access(), group, TopicBrowser.start("beginning"), letter -> {
                 if (letters.size() < count && (id == null || id.equalsIgnoreCase(letter.messageId()))) {
                     letters.add(letter);
                 }
@@ -113,22 +113,25 @@ public final class DlqCommand extends CommandGroup {
             return letters;
         }
 
-        private static final Fields<ShownMessage> FIELDS = new Fields<ShownMessage>()
-                .column("ID", ShownMessage::id)
-                .column("WHEN", ShownMessage::storedAt, Look.PLAIN.leftOut(2))
-                .column("ATTEMPTS", letter -> letter.property(LetterProperties.ATTEMPTS), Look.PLAIN.leftOut(1))
-                .column("REASON", letter -> letter.property(LetterProperties.REASON), Look.PLAIN.leftOut(4))
+        private static final OutputFields<DisplayMessage> FIELDS = new OutputFields<DisplayMessage>()
+                .column("ID", DisplayMessage::id)
+                .column("WHEN", DisplayMessage::storedAt, ColumnLayout.PLAIN.leftOut(2))
+                .column(
+                        "ATTEMPTS",
+                        letter -> letter.property(DeadLetterProperties.ATTEMPTS),
+                        ColumnLayout.PLAIN.leftOut(1))
+                .column("REASON", letter -> letter.property(DeadLetterProperties.REASON), ColumnLayout.PLAIN.leftOut(4))
                 .column(
                         "FROM",
-                        letter -> letter.property(LetterProperties.ORIGIN_TOPIC) + " "
-                                + letter.property(LetterProperties.ORIGIN_QUEUE) + "/"
-                                + letter.property(LetterProperties.ORIGIN_OFFSET),
-                        Look.PLAIN.leftOut(3))
-                .column("BODY", Show::body, Look.PLAIN.broken())
-                .column("FAILURE", ShownMessage::failure, Look.SPARSE.broken())
-                .json(letter -> letter, ShownMessage.FIELDS);
+                        letter -> letter.property(DeadLetterProperties.ORIGIN_TOPIC) + " "
+                                + letter.property(DeadLetterProperties.ORIGIN_QUEUE) + "/"
+                                + letter.property(DeadLetterProperties.ORIGIN_OFFSET),
+                        ColumnLayout.PLAIN.leftOut(3))
+                .column("BODY", Show::body, ColumnLayout.PLAIN.wrapped())
+                .column("FAILURE", DisplayMessage::failure, ColumnLayout.SPARSE.wrapped())
+                .json(letter -> letter, DisplayMessage.FIELDS);
 
-        private static String body(ShownMessage letter) {
+        private static String body(DisplayMessage letter) {
             String body = letter.body();
             return body.length() <= BODY_CHARS_MAX ? body : body.substring(0, BODY_CHARS_MAX) + "...";
         }

@@ -2,12 +2,12 @@ package io.argosy.cli.groups;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.argosy.admin.AdminClient;
-import io.argosy.admin.EachBrokerGroup;
-import io.argosy.admin.change.GroupPlaces;
-import io.argosy.admin.format.Json;
-import io.argosy.admin.query.Deleted;
-import io.argosy.cli.basics.Confirmation;
-import io.argosy.cli.connection.OnEachGroup;
+import io.argosy.admin.BrokerGroupFanOut;
+import io.argosy.admin.change.GroupSettingsByBrokerGroup;
+import io.argosy.admin.format.JsonDocuments;
+import io.argosy.admin.query.DeletedResource;
+import io.argosy.cli.basics.ConfirmationOption;
+import io.argosy.cli.connection.MultiBrokerGroupCommand;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.proto.v1.DeleteGroupRequest;
 import java.util.List;
@@ -25,7 +25,7 @@ import picocli.CommandLine.Parameters;
                     + " connects after the deletion, a new consumer group with the same name is created."
         },
         footer = "argosy group delete billing --yes")
-final class DeleteGroupCommand extends OnEachGroup {
+final class DeleteGroupCommand extends MultiBrokerGroupCommand {
 
     @Parameters(paramLabel = "GROUP", description = "Name of the consumer group")
     private String name = "";
@@ -34,10 +34,10 @@ final class DeleteGroupCommand extends OnEachGroup {
     private boolean forGood;
 
     @Mixin
-    private final Confirmation confirmation = new Confirmation();
+    private final ConfirmationOption confirmation = new ConfirmationOption();
 
     @Override
-    protected void checkWords() {
+    protected void validateArgs() {
         confirmation.require(
                 common.cluster(),
                 () -> "this deletes consumer group " + name + " and its offsets"
@@ -47,27 +47,27 @@ final class DeleteGroupCommand extends OnEachGroup {
     }
 
     @Override
-    protected void run(AdminClient admin, EachBrokerGroup each) {
+    protected void run(AdminClient admin, BrokerGroupFanOut each) {
         DeleteGroupRequest request = DeleteGroupRequest.newBuilder()
                 .setName(name)
                 .setForGood(forGood)
                 .build();
         List<Group> groups = each.groups(admin);
         if (groups.size() > 1) {
-            GroupPlaces.requireNoConsumers(admin, each, groups, name, "so nothing was deleted");
+            GroupSettingsByBrokerGroup.requireNoConsumers(admin, each, groups, name, "so nothing was deleted");
         }
         var done = each.send(admin, groups, stub -> stub.deleteGroup(request));
         long untilMillis = done.stream()
                 .mapToLong(part -> part.answer().getUntilMillis())
                 .min()
                 .orElse(0);
-        ObjectNode body = Json.object().put("name", name).put("brokerGroup", EachBrokerGroup.names(done));
+        ObjectNode body = JsonDocuments.object().put("name", name).put("brokerGroup", BrokerGroupFanOut.names(done));
         if (untilMillis != 0) {
-            body.put("until", Deleted.time(untilMillis).toString());
+            body.put("until", DeletedResource.time(untilMillis).toString());
         }
-        common.tell(
+        common.showText(
                 "ConsumerGroupDeleted",
                 body,
-                "deleted consumer group " + name + Deleted.Kind.GROUP.wayBack(name, untilMillis));
+                "deleted consumer group " + name + DeletedResource.Kind.GROUP.restoreHint(name, untilMillis));
     }
 }

@@ -1,10 +1,10 @@
 package io.argosy.cli.groups;
 
 import io.argosy.admin.AdminClient;
-import io.argosy.admin.EachBrokerGroup;
-import io.argosy.admin.format.Json;
-import io.argosy.cli.basics.Confirmation;
-import io.argosy.cli.connection.OnEachGroup;
+import io.argosy.admin.BrokerGroupFanOut;
+import io.argosy.admin.format.JsonDocuments;
+import io.argosy.cli.basics.ConfirmationOption;
+import io.argosy.cli.connection.MultiBrokerGroupCommand;
 import io.argosy.proto.v1.DropFilterRequest;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -22,7 +22,7 @@ import picocli.CommandLine.Parameters;
                     + " describe' lists the filters of offline consumers."
         },
         footer = "argosy group drop-filter billing orders refund --yes")
-final class DropFilterCommand extends OnEachGroup {
+final class DropFilterCommand extends MultiBrokerGroupCommand {
 
     @Parameters(index = "0", paramLabel = "GROUP", description = "Name of the consumer group")
     private String name = "";
@@ -37,10 +37,10 @@ final class DropFilterCommand extends OnEachGroup {
     private String filter = "";
 
     @Mixin
-    private final Confirmation confirmation = new Confirmation();
+    private final ConfirmationOption confirmation = new ConfirmationOption();
 
     @Override
-    protected void checkWords() {
+    protected void validateArgs() {
         confirmation.require(
                 common.cluster(),
                 () -> "consumer group " + name
@@ -48,20 +48,20 @@ final class DropFilterCommand extends OnEachGroup {
     }
 
     @Override
-    protected void run(AdminClient admin, EachBrokerGroup each) {
+    protected void run(AdminClient admin, BrokerGroupFanOut each) {
         DropFilterRequest request = DropFilterRequest.newBuilder()
                 .setGroup(name)
                 .setTopic(topic)
                 .setExpression(filter)
                 .build();
         var done = each.send(admin, each.groups(admin), stub -> stub.dropFilter(request));
-        common.tell(
+        common.showText(
                 "FilterDropped",
-                Json.object()
+                JsonDocuments.object()
                         .put("name", name)
                         .put("topic", topic)
                         .put("expression", filter)
-                        .put("brokerGroup", EachBrokerGroup.names(done)),
+                        .put("brokerGroup", BrokerGroupFanOut.names(done)),
                 "dropped filter " + filter + " of consumer group " + name + " in topic " + topic);
     }
 }

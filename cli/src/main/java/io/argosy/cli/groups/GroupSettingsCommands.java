@@ -1,7 +1,7 @@
 package io.argosy.cli.groups;
 
 import io.argosy.admin.CommandFailure;
-import io.argosy.admin.change.Change;
+import io.argosy.admin.change.ClusterChange;
 import io.argosy.admin.change.ConfigureGroup;
 import io.argosy.admin.format.Durations;
 import io.argosy.cli.connection.ChangeCommand;
@@ -43,13 +43,13 @@ final class GroupSettingsCommands {
         abstract ConfigureGroupRequest.Builder request();
 
         @Override
-        protected Change change() {
+        protected ClusterChange change() {
             return new ConfigureGroup(request().setName(name).build());
         }
     }
 
     /** The options shared by {@code group create} and {@code group alter}. */
-    static final class Settings {
+    static final class SettingsOptions {
 
         @Option(
                 names = "--attempts",
@@ -169,7 +169,7 @@ final class GroupSettingsCommands {
             })
     static final class Create extends Configure {
         @Mixin
-        private final Settings settings = new Settings();
+        private final SettingsOptions settings = new SettingsOptions();
 
         @Override
         ConfigureGroupRequest.Builder request() {
@@ -187,7 +187,7 @@ final class GroupSettingsCommands {
             footer = "argosy group alter billing --attempts 10")
     static final class Alter extends Configure {
         @Mixin
-        private final Settings settings = new Settings();
+        private final SettingsOptions settings = new SettingsOptions();
 
         @Override
         ConfigureGroupRequest.Builder request() {

@@ -1,21 +1,21 @@
 package io.argosy.cli.groups;
 
 import io.argosy.admin.AdminClient;
+import io.argosy.admin.BlockingDelays;
+import io.argosy.admin.BrokerGroupFanOut;
 import io.argosy.admin.CommandFailure;
-import io.argosy.admin.EachBrokerGroup;
-import io.argosy.admin.Waits;
-import io.argosy.admin.health.GroupFacts;
-import io.argosy.admin.health.GroupRow;
-import io.argosy.admin.health.GroupRow.Rate;
-import io.argosy.admin.health.GroupSum;
-import io.argosy.admin.query.Deleted;
-import io.argosy.admin.query.ListDeleted;
+import io.argosy.admin.health.AggregatedGroupStats;
+import io.argosy.admin.health.GroupMeasurements;
+import io.argosy.admin.health.GroupStatsSample;
+import io.argosy.admin.health.GroupStatsSample.Rate;
+import io.argosy.admin.query.DeletedResource;
+import io.argosy.admin.query.ListDeletedResources;
 import io.argosy.admin.query.ListGroups;
 import io.argosy.cli.connection.BrokerGroupOption;
-import io.argosy.cli.connection.OnCluster;
-import io.argosy.cli.output.Screen;
-import io.argosy.cli.output.Table;
-import io.argosy.cli.output.Watching;
+import io.argosy.cli.connection.ClusterClientCommand;
+import io.argosy.cli.output.TerminalScreen;
+import io.argosy.cli.output.TerminalTable;
+import io.argosy.cli.output.WatchLoop;
 import io.argosy.client.internal.admin.BrokerGroupAdmin.ListedGroup;
 import io.argosy.proto.v1.GroupFigures;
 import io.argosy.wire.name.ResourceNames;
@@ -47,10 +47,10 @@ import picocli.CommandLine.Option;
             "Exits with code 5 if a broker group could not be queried."
         },
         footer = {"argosy group list", "argosy group list --sort lag --watch"})
-public final class ListGroupsCommand extends OnCluster implements Callable<Integer> {
+public final class ListGroupsCommand extends ClusterClientCommand implements Callable<Integer> {
 
     /** The values of {@code --sort}. */
-    enum Order {
+    enum SortOrder {
         /** Sorts by lag, largest first. */
         lag,
         name;
@@ -69,7 +69,7 @@ public final class ListGroupsCommand extends OnCluster implements Callable<Integ
     }
 
     /** Identifies a consumer group within one broker group. */
-    private record Place(String brokerGroup, String name) {}
+    private record GroupKey(String brokerGroup, String name) {}
 
     @Mixin
     private final BrokerGroupOption brokerGroup = new BrokerGroupOption();
@@ -79,7 +79,7 @@ public final class ListGroupsCommand extends OnCluster implements Callable<Integ
             paramLabel = "ORDER",
             description = "Sort order: ${COMPLETION-CANDIDATES}. With 'lag', the largest lag comes first (default:"
                     + " by broker group)")
-    private @Nullable Order order;
+    private @Nullable SortOrder order;
 
     @Option(
             names = "--watch",
@@ -100,7 +100,7 @@ public final class ListGroupsCommand extends OnCluster implements Callable<Integ
     private boolean deleted;
 
     /** The rows of the previous sample, from which rates are computed. */
-    private Map<Place, GroupRow> before = Map.of();
+    private Map<GroupKey, GroupStatsSample> before = Map.of();
 
     @Override
     public Integer call() {
@@ -110,56 +110,56 @@ public final class ListGroupsCommand extends OnCluster implements Callable<Integ
                 "--deleted cannot be combined with --watch, --sort or --late");
         try (AdminClient admin = common.admin()) {
             if (watch) {
-                Optional<Screen> screen = common.screen();
-                return new Watching(common).watch(() -> look(admin, screen));
+                Optional<TerminalScreen> screen = common.screen();
+                return new WatchLoop(common).watch(() -> refresh(admin, screen));
             }
             if (late != null) {
                 rows(admin, brokerGroup.each(saidByTheSecondLook -> {}));
-                Waits.sleep(ExplainGroupCommand.MEASURED);
+                BlockingDelays.sleep(ExplainGroupCommand.SAMPLE_INTERVAL);
             }
-            EachBrokerGroup each = brokerGroup.each(common::say);
+            BrokerGroupFanOut each = brokerGroup.each(common::note);
             if (deleted) {
-                common.output().list(new ListDeleted(Deleted.Kind.GROUP).run(admin, each));
+                common.output().list(new ListDeletedResources(DeletedResource.Kind.GROUP).run(admin, each));
                 return each.exitCode();
             }
-            List<GroupRow> rows = rows(admin, each);
+            List<GroupStatsSample> rows = rows(admin, each);
             print(rows);
-            common.sayIfUserSeesNone(rows);
+            common.noteIfEmptyForUser(rows);
             return each.exitCode();
         }
     }
 
-    private Runnable look(AdminClient admin, Optional<Screen> screen) {
+    private Runnable refresh(AdminClient admin, Optional<TerminalScreen> screen) {
         if (screen.isEmpty()) {
-            List<GroupRow> rows = rows(admin, brokerGroup.each(common::say));
+            List<GroupStatsSample> rows = rows(admin, brokerGroup.each(common::note));
             return () -> print(rows);
         }
         // Append warnings to the table, because the next redraw would overwrite separate output.
         List<String> lines = new ArrayList<>();
-        lines.add(0, Table.of(ListGroups.FIELDS, withoutInternal(rows(admin, brokerGroup.each(lines::add)))));
+        lines.add(0, TerminalTable.of(ListGroups.FIELDS, withoutInternal(rows(admin, brokerGroup.each(lines::add)))));
         return () -> screen.get().show(String.join(System.lineSeparator(), lines));
     }
 
-    private List<GroupRow> rows(AdminClient admin, EachBrokerGroup each) {
-        List<GroupRow> rows = new ArrayList<>();
-        Map<Place, GroupRow> seen = new HashMap<>();
-        for (GroupRow row : new ListGroups().run(admin, each).items()) {
-            Place place = new Place(row.brokerGroup(), row.name());
+    private List<GroupStatsSample> rows(AdminClient admin, BrokerGroupFanOut each) {
+        List<GroupStatsSample> rows = new ArrayList<>();
+        Map<GroupKey, GroupStatsSample> seen = new HashMap<>();
+        for (GroupStatsSample row : new ListGroups().run(admin, each).items()) {
+            GroupKey place = new GroupKey(row.brokerGroup(), row.name());
             Optional<Rate> rate = Optional.ofNullable(before.get(place)).flatMap(earlier -> rate(earlier, row));
             seen.put(place, row);
-            rows.add(new GroupRow(row.group(), row.brokerGroup(), rate));
+            rows.add(new GroupStatsSample(row.group(), row.brokerGroup(), rate));
         }
         before = seen;
         if (order != null) {
-            rows.sort(Comparator.comparing(GroupRow::group, order.comparator()));
+            rows.sort(Comparator.comparing(GroupStatsSample::group, order.comparator()));
         }
         return rows;
     }
 
-    private Optional<Rate> rate(GroupRow earlier, GroupRow now) {
+    private Optional<Rate> rate(GroupStatsSample earlier, GroupStatsSample now) {
         double seconds = (now.group().atMillis() - earlier.group().atMillis()) / 1e3;
-        GroupFacts facts =
-                GroupFacts.between(now.name(), GroupSum.of(List.of(earlier)), GroupSum.of(List.of(now)), seconds);
+        GroupMeasurements facts = GroupMeasurements.between(
+                now.name(), AggregatedGroupStats.of(List.of(earlier)), AggregatedGroupStats.of(List.of(now)), seconds);
         Optional<Duration> lateIn =
                 Optional.ofNullable(late).flatMap(limit -> ExplainGroupCommand.lateIn(facts, limit));
         return facts.taking().isEmpty() || facts.arriving().isEmpty()
@@ -171,13 +171,13 @@ public final class ListGroupsCommand extends OnCluster implements Callable<Integ
         return Math.round(10 * rate.orElseThrow()) / 10.0;
     }
 
-    private void print(List<GroupRow> rows) {
+    private void print(List<GroupStatsSample> rows) {
         common.output()
                 .list("ConsumerGroup", common.output().isTable() ? withoutInternal(rows) : rows, ListGroups.FIELDS);
     }
 
     /** Removes the internal consumer groups that store redrive offsets, because their lag would mislead the reader. */
-    private static List<GroupRow> withoutInternal(List<GroupRow> rows) {
+    private static List<GroupStatsSample> withoutInternal(List<GroupStatsSample> rows) {
         return rows.stream()
                 .filter(row -> !row.name().startsWith(ResourceNames.REDRIVE_PREFIX))
                 .toList();

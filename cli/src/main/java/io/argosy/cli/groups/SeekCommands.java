@@ -1,9 +1,9 @@
 package io.argosy.cli.groups;
 
 import io.argosy.admin.CommandFailure;
-import io.argosy.admin.change.Change;
-import io.argosy.admin.change.SeekGroup;
-import io.argosy.admin.format.PastTime;
+import io.argosy.admin.change.ClusterChange;
+import io.argosy.admin.change.ResetGroupOffsets;
+import io.argosy.admin.format.TimeArgumentParser;
 import io.argosy.cli.connection.ChangeCommand;
 import io.argosy.proto.v1.SeekGroupRequest;
 import java.time.Duration;
@@ -20,12 +20,12 @@ final class SeekCommands {
     private SeekCommands() {}
 
     /** The mutually exclusive options that select the new offset. */
-    static final class Where {
+    static final class SeekTargetOptions {
 
         @Option(
                 names = "--to-time",
                 paramLabel = "TIME",
-                description = "Reset to the first message stored at or after this time: " + PastTime.EXAMPLES)
+                description = "Reset to the first message stored at or after this time: " + TimeArgumentParser.EXAMPLES)
         private @Nullable String time;
 
         @Option(names = "--to-offset", paramLabel = "N", description = "Reset to this offset in each queue")
@@ -41,9 +41,9 @@ final class SeekCommands {
             SeekGroupRequest.Builder request = SeekGroupRequest.newBuilder();
             if (time != null) {
                 String wanted = time;
-                Instant at = PastTime.of(wanted)
+                Instant at = TimeArgumentParser.of(wanted)
                         .orElseThrow(() -> CommandFailure.usage(
-                                "invalid --to-time " + wanted + ": use a time such as " + PastTime.EXAMPLES));
+                                "invalid --to-time " + wanted + ": use a time such as " + TimeArgumentParser.EXAMPLES));
                 if (at.isAfter(Instant.now())) {
                     throw CommandFailure.usage(
                             "--to-time " + wanted + " is in the future; use --to-latest to skip all messages");
@@ -59,7 +59,7 @@ final class SeekCommands {
     }
 
     /** The base class of commands that reset the offsets of one consumer group in one topic. */
-    private abstract static class Move extends ChangeCommand {
+    private abstract static class OffsetResetCommand extends ChangeCommand {
 
         @Parameters(index = "0", paramLabel = "GROUP", description = "Name of the consumer group")
         private String group = "";
@@ -74,8 +74,8 @@ final class SeekCommands {
         abstract SeekGroupRequest.Builder request();
 
         @Override
-        protected Change change() {
-            return new SeekGroup(
+        protected ClusterChange change() {
+            return new ResetGroupOffsets(
                     request().setGroup(group).setTopic(topic).setDryRun(dryRun).build());
         }
     }
@@ -93,10 +93,10 @@ final class SeekCommands {
                 "argosy group seek billing orders --to-earliest --dry-run",
                 "argosy group seek billing orders --to-time 2026-01-31T12:00:00Z"
             })
-    static final class Seek extends Move {
+    static final class Seek extends OffsetResetCommand {
 
         @ArgGroup(multiplicity = "1")
-        private Where where = new Where();
+        private SeekTargetOptions where = new SeekTargetOptions();
 
         @Option(names = "--queue", paramLabel = "N", description = "Reset only this queue")
         private @Nullable Integer queue;
@@ -113,7 +113,7 @@ final class SeekCommands {
             name = "skip",
             description = "Makes a consumer group skip the unread messages of a topic that are older than a given age.",
             footer = "argosy group skip billing orders --older-than 1h")
-    static final class Skip extends Move {
+    static final class Skip extends OffsetResetCommand {
 
         @Option(
                 names = "--older-than",
@@ -124,7 +124,7 @@ final class SeekCommands {
 
         @Override
         SeekGroupRequest.Builder request() {
-            return SeekGroup.skipOlderThan(age);
+            return ResetGroupOffsets.skipOlderThan(age);
         }
     }
 }

@@ -1,7 +1,7 @@
 package io.argosy.cli.groups;
 
-import io.argosy.admin.query.Deleted;
-import io.argosy.cli.connection.Undelete;
+import io.argosy.admin.query.DeletedResource;
+import io.argosy.cli.connection.AbstractUndeleteCommand;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
@@ -13,13 +13,13 @@ import picocli.CommandLine.Parameters;
             "The command is rejected while consumers that use this consumer group name are connected."
         },
         footer = "argosy group undelete billing")
-final class UndeleteGroupCommand extends Undelete {
+final class UndeleteGroupCommand extends AbstractUndeleteCommand {
 
     @Parameters(paramLabel = "GROUP", description = "Name of the deleted consumer group")
     private String name = "";
 
     UndeleteGroupCommand() {
-        super(Deleted.Kind.GROUP);
+        super(DeletedResource.Kind.GROUP);
     }
 
     @Override

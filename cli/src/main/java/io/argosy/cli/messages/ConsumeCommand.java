@@ -1,18 +1,18 @@
 package io.argosy.cli.messages;
 
-import io.argosy.admin.ClusterAccess;
-import io.argosy.admin.ClusterClient;
+import io.argosy.admin.CliExitCodes;
+import io.argosy.admin.ClusterConnectionConfig;
 import io.argosy.admin.CommandFailure;
-import io.argosy.admin.ExitCodes;
-import io.argosy.admin.MissingTopic;
-import io.argosy.admin.QueueReading;
+import io.argosy.admin.MissingTopicErrors;
+import io.argosy.admin.RetryingClusterClient;
+import io.argosy.admin.TopicBrowser;
 import io.argosy.admin.format.Durations;
-import io.argosy.admin.format.Json;
-import io.argosy.admin.format.PastTime;
-import io.argosy.admin.format.Words;
-import io.argosy.cli.connection.OnCluster;
-import io.argosy.cli.groups.PausedGroups;
-import io.argosy.cli.output.Progress;
+import io.argosy.admin.format.JsonDocuments;
+import io.argosy.admin.format.TextFormatting;
+import io.argosy.admin.format.TimeArgumentParser;
+import io.argosy.cli.connection.ClusterClientCommand;
+import io.argosy.cli.groups.GroupPauseCheck;
+import io.argosy.cli.output.ProgressLine;
 import io.argosy.client.ArgosyException;
 import io.argosy.client.Filter;
 import io.argosy.client.QueueRef;
@@ -50,7 +50,7 @@ import picocli.CommandLine.Parameters;
             "argosy consume orders --group billing --count 10",
             "argosy consume orders --from 1h --until-end -o jsonl"
         })
-public final class ConsumeCommand extends OnCluster implements Callable<Integer> {
+public final class ConsumeCommand extends ClusterClientCommand implements Callable<Integer> {
 
     /** If a pause check takes longer than this, the command stops checking whether the consumer group is paused. */
     private static final long PAUSE_ANSWER_NANOS = Duration.ofSeconds(3).toNanos();
@@ -118,7 +118,7 @@ public final class ConsumeCommand extends OnCluster implements Callable<Integer>
             paramLabel = "WHERE",
             description = "Where to start when reading without --group. Use 'beginning' (default), 'end', an offset,"
                     + " or -N for the last N messages of each queue. You can also use a time, such as "
-                    + PastTime.EXAMPLES)
+                    + TimeArgumentParser.EXAMPLES)
     private @Nullable String from;
 
     @Option(names = "--queue", paramLabel = "N", description = "Read only this queue. Cannot be combined with --group")
@@ -136,7 +136,7 @@ public final class ConsumeCommand extends OnCluster implements Callable<Integer>
     private long consumed;
     private long lastMessageNanos;
     /** False after a pause check was too slow. Consuming then continues without pause checks. */
-    private boolean answersOfPause = true;
+    private boolean checksPause = true;
 
     /** The pause notice from the latest check, or empty if the consumer group was not paused. */
     private Optional<String> pause = Optional.empty();
@@ -150,13 +150,13 @@ public final class ConsumeCommand extends OnCluster implements Callable<Integer>
                 (from != null ? "--from" : "--queue")
                         + " cannot be combined with --group, because a consumer group continues from its committed offsets in"
                         + " all queues. To change the offsets, use 'argosy group seek'");
-        QueueReading.Start start = QueueReading.start(from == null ? "beginning" : from);
-        try (ClusterClient client = common.access().client(patience());
-                Progress progress = new Progress("messages", quiet ? common.progress() : Optional.empty())) {
+        TopicBrowser.StartPosition start = TopicBrowser.start(from == null ? "beginning" : from);
+        try (RetryingClusterClient client = common.access().client(requestTimeout());
+                ProgressLine progress = new ProgressLine("messages", quiet ? common.progress() : Optional.empty())) {
             // A sink returns false if it could not write the message.
             Predicate<ReceivedMessage> sink = quiet
                     ? message -> true
-                    : new MessagePrinter(common, raw, QueueReading.brokerGroups(client, topic) > 1)::print;
+                    : new MessagePrinter(common, raw, TopicBrowser.brokerGroups(client, topic) > 1)::print;
             Predicate<ReceivedMessage> counting = message -> {
                 boolean taken = sink.test(message);
                 if (taken) {
@@ -172,40 +172,40 @@ public final class ConsumeCommand extends OnCluster implements Callable<Integer>
                 read(client, start, counting);
             }
         } catch (ArgosyException.Refused e) {
-            throw MissingTopic.explain(e, topic, common.access());
+            throw MissingTopicErrors.explain(e, topic, common.access());
         }
         if (quiet) {
             common.show(
                     "ConsumeReport",
-                    Json.object().put("topic", topic).put("messages", consumed),
-                    () -> Words.format("%,d messages%n", consumed));
+                    JsonDocuments.object().put("topic", topic).put("messages", consumed),
+                    () -> TextFormatting.format("%,d messages%n", consumed));
         }
         if (count == Long.MAX_VALUE || consumed >= count) {
-            return pause.isPresent() && consumed < count ? ExitCodes.PARTIAL : ExitCodes.OK;
+            return pause.isPresent() && consumed < count ? CliExitCodes.PARTIAL : CliExitCodes.OK;
         }
-        common.say(Words.format("argosy: received %,d of %,d messages", consumed, count));
-        return ExitCodes.PARTIAL;
+        common.note(TextFormatting.format("argosy: received %,d of %,d messages", consumed, count));
+        return CliExitCodes.PARTIAL;
     }
 
     // --- consuming with a consumer group
 
-    private void receive(ClusterClient client, String name, Predicate<ReceivedMessage> sink) {
+    private void receive(RetryingClusterClient client, String name, Predicate<ReceivedMessage> sink) {
         List<QueueRef> queues = client.ask(asked -> asked.queues(topic));
         // Check that the topic exists. A receive waits for the topic to be auto-created, so a mistyped name would block
         // forever.
-        long unused = client.ask(asked -> QueueReading.firstOffset(asked, queues.get(0)));
-        long brokerGroups = QueueReading.brokerGroups(client, topic);
+        long unused = client.ask(asked -> TopicBrowser.firstOffset(asked, queues.get(0)));
+        long brokerGroups = TopicBrowser.brokerGroups(client, topic);
         Duration await = brokerGroups > 1 && await().compareTo(AWAIT_OF_SEVERAL) > 0 ? AWAIT_OF_SEVERAL : await();
         try (SimpleConsumer consumer = client.simpleConsumer(name)
                         .subscribe(topic, filter())
                         .awaitDuration(await)
                         .build();
-                TakenMessages taken = new TakenMessages(consumer);
-                OrderlyStop stop = new OrderlyStop()) {
+                MessageLeaseRenewer taken = new MessageLeaseRenewer(consumer);
+                GracefulCommandShutdown stop = new GracefulCommandShutdown()) {
             // Start with small batches, so that few messages must be returned if "| head" closes the pipe.
             int batch = 1;
             int emptyInARow = 0;
-            while (consumed < count && !stop.isWanted()) {
+            while (consumed < count && !stop.isRequested()) {
                 int wanted = (int) Math.min(batch, count - consumed);
                 batch = Math.min(batch * 2, quiet ? RECEIVE_MAX_QUIET : RECEIVE_MAX);
                 List<ReceivedMessage> messages = receive(client, consumer, wanted, await, stop);
@@ -214,7 +214,7 @@ public final class ConsumeCommand extends OnCluster implements Callable<Integer>
                     boolean nothing = ++emptyInARow >= brokerGroups;
                     boolean ends = nothing && (untilEnd || isIdle());
                     if (emptyInARow == brokerGroups || ends) {
-                        tellOfPause(name);
+                        reportPause(name);
                     }
                     if (ends) {
                         return;
@@ -224,13 +224,13 @@ public final class ConsumeCommand extends OnCluster implements Callable<Integer>
                 emptyInARow = 0;
                 taken.hold(messages);
                 int printed = 0;
-                while (printed < messages.size() && !stop.isWanted() && sink.test(messages.get(printed))) {
+                while (printed < messages.size() && !stop.isRequested() && sink.test(messages.get(printed))) {
                     printed++;
                 }
                 int givenBack = taken.settle(printed);
                 lastMessageNanos = System.nanoTime();
-                if (givenBack > 0 && !stop.isWanted()) {
-                    throw outputLost(Words.format(
+                if (givenBack > 0 && !stop.isRequested()) {
+                    throw outputLost(TextFormatting.format(
                             ": %,d messages were written and acknowledged, and the next %,d were returned to consumer"
                                     + " group %s",
                             consumed, givenBack, name));
@@ -240,25 +240,29 @@ public final class ConsumeCommand extends OnCluster implements Callable<Integer>
     }
 
     /** Tells the user if the consumer group is paused, because the topic would otherwise look empty. */
-    private void tellOfPause(String name) {
-        if (!answersOfPause) {
+    private void reportPause(String name) {
+        if (!checksPause) {
             return;
         }
         long startNanos = System.nanoTime();
-        Optional<String> now = PausedGroups.sentence(common, name);
-        answersOfPause = System.nanoTime() - startNanos < PAUSE_ANSWER_NANOS;
-        now.filter(text -> !now.equals(pause)).ifPresent(common::say);
+        Optional<String> now = GroupPauseCheck.sentence(common, name);
+        checksPause = System.nanoTime() - startNanos < PAUSE_ANSWER_NANOS;
+        now.filter(text -> !now.equals(pause)).ifPresent(common::note);
         pause = now;
     }
 
     private List<ReceivedMessage> receive(
-            ClusterClient client, SimpleConsumer consumer, int wanted, Duration await, OrderlyStop stop) {
+            RetryingClusterClient client,
+            SimpleConsumer consumer,
+            int wanted,
+            Duration await,
+            GracefulCommandShutdown stop) {
         Duration time = await.plus(common.timeout());
         try {
             return stop.interruptible(
-                    () -> client.ask(time, asked -> consumer.receive(wanted, TakenMessages.INVISIBLE)));
+                    () -> client.ask(time, asked -> consumer.receive(wanted, MessageLeaseRenewer.INVISIBLE)));
         } catch (ArgosyException | CommandFailure e) {
-            if (stop.isWanted()) {
+            if (stop.isRequested()) {
                 return List.of();
             }
             throw e;
@@ -273,8 +277,8 @@ public final class ConsumeCommand extends OnCluster implements Callable<Integer>
 
     // --- reading without a consumer group
 
-    private void read(ClusterClient client, QueueReading.Start start, Predicate<ReceivedMessage> sink) {
-        try (QueueReading reading = new QueueReading(client, topic, Set.copyOf(tags), start, queue)) {
+    private void read(RetryingClusterClient client, TopicBrowser.StartPosition start, Predicate<ReceivedMessage> sink) {
+        try (TopicBrowser reading = new TopicBrowser(client, topic, Set.copyOf(tags), start, queue)) {
             lastMessageNanos = System.nanoTime();
             while (consumed < count && !(untilEnd && reading.isFinished())) {
                 Optional<List<ReceivedMessage>> messages = reading.next(await(), untilEnd);
@@ -290,7 +294,7 @@ public final class ConsumeCommand extends OnCluster implements Callable<Integer>
                             // The pipe's reader has exited. That is no error, because no message was acknowledged.
                             return;
                         }
-                        throw outputLost(Words.format(" after %,d messages", consumed));
+                        throw outputLost(TextFormatting.format(" after %,d messages", consumed));
                     }
                 }
                 lastMessageNanos = System.nanoTime();
@@ -302,7 +306,7 @@ public final class ConsumeCommand extends OnCluster implements Callable<Integer>
      * Returns whether all queues are fully read. Fails if messages remain but do not arrive in time, so that a slow
      * cluster does not look like an empty topic.
      */
-    private boolean isOver(QueueReading reading) {
+    private boolean isOver(TopicBrowser reading) {
         if (reading.isAtEnd()) {
             return true;
         }
@@ -328,9 +332,9 @@ public final class ConsumeCommand extends OnCluster implements Callable<Integer>
      * Returns the request timeout. Ignores {@code --timeout} if it serves as the idle timeout, which may be too short
      * for a request.
      */
-    private Duration patience() {
+    private Duration requestTimeout() {
         boolean timeoutIsIdle = idle == null && !untilEnd;
-        return timeoutIsIdle ? ClusterAccess.TIMEOUT_DEFAULT : common.timeout();
+        return timeoutIsIdle ? ClusterConnectionConfig.TIMEOUT_DEFAULT : common.timeout();
     }
 
     private Duration await() {
@@ -348,7 +352,7 @@ public final class ConsumeCommand extends OnCluster implements Callable<Integer>
 
     private CommandFailure outputLost(String whatWasDone) {
         return new CommandFailure(
-                consumed == 0 ? ExitCodes.FAILED : ExitCodes.PARTIAL,
+                consumed == 0 ? CliExitCodes.FAILED : CliExitCodes.PARTIAL,
                 "the output cannot be written (" + common.outputFailure() + ")" + whatWasDone);
     }
 }

@@ -1,14 +1,14 @@
 package io.argosy.cli.messages;
 
-import io.argosy.admin.EachBrokerGroup;
-import io.argosy.admin.ExitCodes;
-import io.argosy.admin.format.ControlCharacters;
+import io.argosy.admin.BrokerGroupFanOut;
+import io.argosy.admin.CliExitCodes;
+import io.argosy.admin.format.ControlCharEscaper;
+import io.argosy.admin.query.DisplayMessage;
+import io.argosy.admin.query.DisplayMessage.Content;
 import io.argosy.admin.query.ExplainMessage;
-import io.argosy.admin.query.LifeWords;
-import io.argosy.admin.query.Outcome;
-import io.argosy.admin.query.ShownMessage;
-import io.argosy.admin.query.ShownMessage.Content;
-import io.argosy.cli.connection.OnCluster;
+import io.argosy.admin.query.MessageDeliveryOutcome;
+import io.argosy.admin.query.MessageTraceFormat;
+import io.argosy.cli.connection.ClusterClientCommand;
 import io.argosy.proto.v2.Message;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -27,7 +27,7 @@ import picocli.CommandLine.Parameters;
                     + " whole log."
         },
         footer = "argosy message explain 01F2A4C6E8001A2B3C0A1B2C3D00000001")
-final class ExplainMessageCommand extends OnCluster implements Callable<Integer> {
+final class ExplainMessageCommand extends ClusterClientCommand implements Callable<Integer> {
 
     @Parameters(paramLabel = "ID", description = "Message ID, as reported by a client or by 'argosy message query'")
     private String id = "";
@@ -40,18 +40,18 @@ final class ExplainMessageCommand extends OnCluster implements Callable<Integer>
 
     @Override
     public Integer call() {
-        EachBrokerGroup each = new EachBrokerGroup(common::say);
+        BrokerGroupFanOut each = new BrokerGroupFanOut(common::note);
         ExplainMessage.Result told = common.run(new ExplainMessage(id, group), each);
         common.show(told, () -> text(told));
         if (told.life().getPartial()) {
-            common.say(
+            common.note(
                     "argosy: the search did not cover the whole log, so steps may be missing. Use a longer --timeout");
         }
-        return told.life().getPartial() ? ExitCodes.PARTIAL : each.exitCode();
+        return told.life().getPartial() ? CliExitCodes.PARTIAL : each.exitCode();
     }
 
     private static String text(ExplainMessage.Result told) {
-        Message message = ShownMessage.parse(told.life().getMessage());
+        Message message = DisplayMessage.parse(told.life().getMessage());
         Content content = Content.of(message, told.life().getLacks());
         StringBuilder text = new StringBuilder();
         String keys = content.keys().isEmpty() ? "" : "  key " + String.join(", ", content.keys());
@@ -61,21 +61,22 @@ final class ExplainMessageCommand extends OnCluster implements Callable<Integer>
         line(text, "");
         told.life()
                 .getEventsList()
-                .forEach(event -> line(text, LifeWords.time(event.getMillis()) + "  " + LifeWords.sentence(event)));
+                .forEach(event -> line(
+                        text, MessageTraceFormat.time(event.getMillis()) + "  " + MessageTraceFormat.sentence(event)));
         if (told.isParked()) {
             line(text, "");
-            line(text, "Now " + LifeWords.PARKED + ": " + LifeWords.DECIDE);
+            line(text, "Now " + MessageTraceFormat.PARKED + ": " + MessageTraceFormat.DECIDE);
         }
         if (told.life().getFatesCount() > 0) {
             line(text, "");
             line(text, "Now:");
-            Outcome.of(told.life())
+            MessageDeliveryOutcome.of(told.life())
                     .forEach(outcome -> line(text, "  " + outcome.fate().getGroup() + ": " + outcome.sentence()));
         }
         return text.toString();
     }
 
     private static void line(StringBuilder text, String line) {
-        text.append(ControlCharacters.shown(line)).append(System.lineSeparator());
+        text.append(ControlCharEscaper.shown(line)).append(System.lineSeparator());
     }
 }

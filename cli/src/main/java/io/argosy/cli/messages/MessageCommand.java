@@ -1,23 +1,23 @@
 package io.argosy.cli.messages;
 
 import io.argosy.admin.AdminClient;
+import io.argosy.admin.BrokerGroupFanOut;
+import io.argosy.admin.CliExitCodes;
 import io.argosy.admin.CommandFailure;
-import io.argosy.admin.EachBrokerGroup;
-import io.argosy.admin.ExitCodes;
-import io.argosy.admin.format.ControlCharacters;
-import io.argosy.admin.format.PastTime;
-import io.argosy.admin.format.Words;
+import io.argosy.admin.format.ControlCharEscaper;
+import io.argosy.admin.format.TextFormatting;
+import io.argosy.admin.format.TimeArgumentParser;
+import io.argosy.admin.query.DisplayMessage;
+import io.argosy.admin.query.DisplayMessage.Content;
 import io.argosy.admin.query.FindMessages;
-import io.argosy.admin.query.LifeWords;
 import io.argosy.admin.query.MessageFinder;
 import io.argosy.admin.query.MessageFinder.Result;
-import io.argosy.admin.query.ShownMessage;
-import io.argosy.admin.query.ShownMessage.Content;
-import io.argosy.cli.basics.CommandGroup;
-import io.argosy.cli.connection.CommonOptions;
-import io.argosy.cli.connection.OnCluster;
+import io.argosy.admin.query.MessageTraceFormat;
+import io.argosy.cli.basics.ParentCommand;
+import io.argosy.cli.connection.ClusterClientCommand;
+import io.argosy.cli.connection.ClusterConnectionOptions;
 import io.argosy.proto.v1.FindMessagesRequest;
-import io.argosy.wire.name.ShownName;
+import io.argosy.wire.name.ShellQuoting;
 import java.util.Comparator;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -33,12 +33,12 @@ import picocli.CommandLine.Parameters;
         description = "Finds and traces messages.",
         subcommands = {
             MessageCommand.Get.class,
-            MessageCommand.ByKey.class,
+            MessageCommand.QueryByKey.class,
             MessageCommand.ListAll.class,
             ExplainMessageCommand.class
         },
         footer = {"argosy message query --key order-13", "argosy message list orders"})
-public final class MessageCommand extends CommandGroup {
+public final class MessageCommand extends ParentCommand {
 
     /** {@code argosy message get}: shows a message by its ID. */
     @Command(
@@ -48,15 +48,15 @@ public final class MessageCommand extends CommandGroup {
                 "Exits with code 4 if the message does not exist."
             },
             footer = "argosy message get 01F2A4C6E8001A2B3C0A1B2C3D00000001")
-    static final class Get extends OnCluster implements Runnable {
+    static final class Get extends ClusterClientCommand implements Runnable {
 
         /**
          * The order of preference among copies of a message: the copy in its queue, then the pending copy, then a
          * dead-letter copy.
          */
-        private static final Comparator<ShownMessage> BEST = Comparator.comparing(ShownMessage::isLetter)
+        private static final Comparator<DisplayMessage> BEST = Comparator.comparing(DisplayMessage::isDeadLetter)
                 .thenComparing(message -> !message.isInQueue())
-                .thenComparing(ShownMessage::storedAt, Comparator.reverseOrder());
+                .thenComparing(DisplayMessage::storedAt, Comparator.reverseOrder());
 
         @Parameters(
                 paramLabel = "ID",
@@ -68,9 +68,9 @@ public final class MessageCommand extends CommandGroup {
             boolean whole = true;
             for (String wanted : MessageFinder.ids(id)) {
                 Result result = search(wanted);
-                Optional<ShownMessage> message = result.messages().stream().min(BEST);
+                Optional<DisplayMessage> message = result.messages().stream().min(BEST);
                 if (message.isPresent()) {
-                    common.show("Message", ShownMessage.FIELDS.json(message.get()), () -> text(message.get()));
+                    common.show("Message", DisplayMessage.FIELDS.json(message.get()), () -> text(message.get()));
                     return;
                 }
                 whole &= result.whole();
@@ -81,11 +81,11 @@ public final class MessageCommand extends CommandGroup {
         private Result search(String wanted) {
             var request = FindMessagesRequest.newBuilder().setMessageId(wanted).build();
             try (AdminClient admin = common.admin()) {
-                return new MessageFinder(admin, new EachBrokerGroup(common::say)).find(admin.groups(), request, 100);
+                return new MessageFinder(admin, new BrokerGroupFanOut(common::note)).find(admin.groups(), request, 100);
             }
         }
 
-        private static String text(ShownMessage message) {
+        private static String text(DisplayMessage message) {
             Content content = message.content();
             StringBuilder text = new StringBuilder();
             line(text, "id", message.id());
@@ -102,7 +102,7 @@ public final class MessageCommand extends CommandGroup {
 
         private static void line(StringBuilder text, String name, String value) {
             if (!value.isEmpty()) {
-                text.append(Words.format("%-9s %s%n", name, ControlCharacters.shown(value)));
+                text.append(TextFormatting.format("%-9s %s%n", name, ControlCharEscaper.shown(value)));
             }
         }
     }
@@ -117,7 +117,7 @@ public final class MessageCommand extends CommandGroup {
                 "Exits with code 5 if the search did not finish within --timeout."
             },
             footer = "argosy message query orders --key order-13")
-    static final class ByKey extends OnCluster implements Callable<Integer> {
+    static final class QueryByKey extends ClusterClientCommand implements Callable<Integer> {
 
         @Parameters(arity = "0..1", paramLabel = "TOPIC", description = "Search only this topic")
         private @Nullable String topic;
@@ -130,16 +130,16 @@ public final class MessageCommand extends CommandGroup {
         private String key = "";
 
         @Mixin
-        private final Page page = new Page();
+        private final SearchOptions page = new SearchOptions();
 
         @Override
         public Integer call() {
             if (key.isEmpty()) {
                 throw CommandFailure.usage("--key is empty; specify a key, or run 'argosy message list "
-                        + (topic == null ? "TOPIC" : ShownName.last(topic)) + "' to list all messages");
+                        + (topic == null ? "TOPIC" : ShellQuoting.quoteLast(topic)) + "' to list all messages");
             }
             // An empty name probably comes from an unset script variable, and must not mean all topics.
-            CommandFailure.refusedIf("".equals(topic), "the topic name is empty; omit it to search all topics");
+            CommandFailure.rejectIf("".equals(topic), "the topic name is empty; omit it to search all topics");
             var request = FindMessagesRequest.newBuilder().setTopic(topic == null ? "" : topic);
             return page.print(common, request.setKey(key));
         }
@@ -156,7 +156,7 @@ public final class MessageCommand extends CommandGroup {
                 "argosy message list orders --from 1h --limit 20",
                 "argosy message list orders --where 'price > 5'"
             })
-    static final class ListAll extends OnCluster implements Callable<Integer> {
+    static final class ListAll extends ClusterClientCommand implements Callable<Integer> {
 
         @Parameters(paramLabel = "TOPIC", description = "Name of the topic")
         private String topic = "";
@@ -165,7 +165,7 @@ public final class MessageCommand extends CommandGroup {
         private final MessageFilterOptions filter = new MessageFilterOptions();
 
         @Mixin
-        private final Page page = new Page();
+        private final SearchOptions page = new SearchOptions();
 
         @Override
         public Integer call() {
@@ -177,12 +177,12 @@ public final class MessageCommand extends CommandGroup {
     }
 
     /** The time range, limit and order options of a message search. Also runs the search and prints the result. */
-    static final class Page {
+    static final class SearchOptions {
 
         @Option(
                 names = "--from",
                 paramLabel = "TIME",
-                description = "Include only messages stored at or after this time: " + PastTime.EXAMPLES)
+                description = "Include only messages stored at or after this time: " + TimeArgumentParser.EXAMPLES)
         private String from = "";
 
         @Option(names = "--to", paramLabel = "TIME", description = "Include only messages stored before this time")
@@ -197,37 +197,38 @@ public final class MessageCommand extends CommandGroup {
         @Option(names = "--oldest-first", description = "List the oldest messages first")
         private boolean oldestFirst;
 
-        Integer print(CommonOptions common, FindMessagesRequest.Builder request) {
+        Integer print(ClusterConnectionOptions common, FindMessagesRequest.Builder request) {
             CommandFailure.usageIf(limit < 1, "--limit must be 1 or more");
             var query = new FindMessages(request.setNewestFirst(!oldestFirst).build(), from, to, limit);
             query.request(); // Reports an invalid time range before missing credentials.
 
-            EachBrokerGroup each = new EachBrokerGroup(common::say);
+            BrokerGroupFanOut each = new BrokerGroupFanOut(common::note);
             FindMessages.Result search = common.run(query, each);
             common.output().list(search.listing());
             if (search.unknown() > 0) {
-                common.say("argosy: the state of " + search.unknown()
+                common.note("argosy: the state of " + search.unknown()
                         + " of these messages could not be determined in time. Use a longer --timeout, or run 'argosy message"
                         + " explain ID' for one message");
             }
             Result result = search.found();
-            if (result.messages().stream().anyMatch(ShownMessage::isParked)
+            if (result.messages().stream().anyMatch(DisplayMessage::isParked)
                     && common.output().isTable()) {
-                common.say("argosy: a parked transaction needs your decision: " + LifeWords.DECIDE);
+                common.note("argosy: a parked transaction needs your decision: " + MessageTraceFormat.DECIDE);
             }
             if (result.whole()) {
                 if (result.messages().isEmpty() && common.output().isTable()) {
-                    common.say("argosy: " + nothing(request));
+                    common.note("argosy: " + nothing(request));
                 }
                 return each.exitCode();
             }
             // The broker does not report the bytes read to ordinary users.
-            String read =
-                    result.readBytes() == 0 ? "" : Words.format(" after %,d MiB of the log", result.readBytes() >> 20);
-            common.say(
+            String read = result.readBytes() == 0
+                    ? ""
+                    : TextFormatting.format(" after %,d MiB of the log", result.readBytes() >> 20);
+            common.note(
                     "argosy: the search timed out" + read
                             + ", so there may be more messages. Use a longer --timeout, or narrow the search with --from and --to");
-            return ExitCodes.PARTIAL;
+            return CliExitCodes.PARTIAL;
         }
 
         private String nothing(FindMessagesRequest.Builder request) {

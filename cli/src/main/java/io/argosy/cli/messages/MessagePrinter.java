@@ -1,15 +1,15 @@
 package io.argosy.cli.messages;
 
-import io.argosy.admin.query.ShownMessage;
-import io.argosy.cli.output.Output;
+import io.argosy.admin.query.DisplayMessage;
 import io.argosy.cli.output.OutputOptions;
+import io.argosy.cli.output.ResultPrinter;
 import io.argosy.client.ReceivedMessage;
 
 /** Prints received messages one at a time, and reports whether each was written successfully. */
 final class MessagePrinter {
 
     private final OutputOptions options;
-    private final Output output;
+    private final ResultPrinter output;
     private final boolean oneLineEach;
     private boolean namesBrokerGroups;
     private String firstBrokerGroup = "";
@@ -30,12 +30,12 @@ final class MessagePrinter {
 
     /** Prints a message. Returns false if writing failed, after which nothing more can be printed. */
     boolean print(ReceivedMessage message) {
-        ShownMessage shown = ShownMessage.of(message);
-        output.item("Message", shown, ShownMessage.FIELDS, () -> line(shown));
+        DisplayMessage shown = DisplayMessage.of(message);
+        output.item("Message", shown, DisplayMessage.FIELDS, () -> line(shown));
         return !options.isOutputBroken();
     }
 
-    private String line(ShownMessage message) {
+    private String line(DisplayMessage message) {
         String body = oneLineEach ? message.bodyInLine() : message.body();
         if (firstBrokerGroup.isEmpty()) {
             firstBrokerGroup = message.brokerGroup();

@@ -2,18 +2,18 @@ package io.argosy.cli.messages;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.argosy.admin.ClusterClient;
+import io.argosy.admin.BlockingDelays;
+import io.argosy.admin.CliExitCodes;
 import io.argosy.admin.CommandFailure;
-import io.argosy.admin.ExitCodes;
-import io.argosy.admin.MissingTopic;
-import io.argosy.admin.Waits;
+import io.argosy.admin.MissingTopicErrors;
+import io.argosy.admin.RetryingClusterClient;
 import io.argosy.admin.change.SendMessage;
-import io.argosy.admin.format.Json;
-import io.argosy.admin.format.PastTime;
-import io.argosy.admin.format.Words;
-import io.argosy.cli.basics.StopHook;
-import io.argosy.cli.connection.OnCluster;
-import io.argosy.cli.output.Progress;
+import io.argosy.admin.format.JsonDocuments;
+import io.argosy.admin.format.TextFormatting;
+import io.argosy.admin.format.TimeArgumentParser;
+import io.argosy.cli.basics.RemovableShutdownHook;
+import io.argosy.cli.connection.ClusterClientCommand;
+import io.argosy.cli.output.ProgressLine;
 import io.argosy.client.ArgosyException;
 import io.argosy.client.Compression;
 import io.argosy.client.Message;
@@ -52,7 +52,7 @@ import picocli.CommandLine.Parameters;
             "argosy produce orders --file orders.csv --columns key=id,body=item",
             "argosy produce reminders -m 'call back' --after 10m"
         })
-public final class ProduceCommand extends OnCluster implements Callable<Integer> {
+public final class ProduceCommand extends ClusterClientCommand implements Callable<Integer> {
 
     @Parameters(paramLabel = "TOPIC", description = "Name of the topic")
     private String topic = "";
@@ -64,7 +64,7 @@ public final class ProduceCommand extends OnCluster implements Callable<Integer>
     private String namespace = "";
 
     @ArgGroup(multiplicity = "1")
-    private Source source = new Source();
+    private BodySourceOptions source = new BodySourceOptions();
 
     @Option(
             names = "--size",
@@ -137,7 +137,7 @@ public final class ProduceCommand extends OnCluster implements Callable<Integer>
     private @Nullable String messageGroup;
 
     @ArgGroup
-    private @Nullable Due due;
+    private @Nullable DeliveryTimeOptions due;
 
     @Option(names = "--queue", paramLabel = "N", description = "Send to this queue. Queues are numbered from 0")
     private @Nullable Integer queue;
@@ -156,7 +156,7 @@ public final class ProduceCommand extends OnCluster implements Callable<Integer>
     private static final Duration DELAY_MAX = Duration.ofDays(366);
 
     private Optional<Instant> dueTime = Optional.empty();
-    private LineFormat lineFormat = LineFormat.PLAIN;
+    private InputLineFormat lineFormat = InputLineFormat.PLAIN;
 
     private long startNanos;
 
@@ -164,7 +164,7 @@ public final class ProduceCommand extends OnCluster implements Callable<Integer>
     private long widerLines;
 
     /** The mutually exclusive options that set the delivery time of delayed messages. */
-    static final class Due {
+    static final class DeliveryTimeOptions {
         @Option(
                 names = "--at",
                 paramLabel = "TIME",
@@ -180,14 +180,14 @@ public final class ProduceCommand extends OnCluster implements Callable<Integer>
 
         Optional<Instant> time() {
             return Optional.ofNullable(at)
-                    .map(text -> PastTime.exact(text)
+                    .map(text -> TimeArgumentParser.exact(text)
                             .orElseThrow(() -> CommandFailure.usage("invalid --at " + text
                                     + ": use a time with a time zone, such as 2026-01-31T12:00:00Z")));
         }
     }
 
     /** The mutually exclusive options that select the source of the message bodies. */
-    static final class Source {
+    static final class BodySourceOptions {
         @Option(
                 names = {"-m", "--message"},
                 paramLabel = "TEXT",
@@ -217,7 +217,7 @@ public final class ProduceCommand extends OnCluster implements Callable<Integer>
                 "--skip-lines requires --file and must be 0 or more");
         if (format != null) {
             CommandFailure.usageIf(source.file == null, "--format requires --file");
-            lineFormat = LineFormat.of(format);
+            lineFormat = InputLineFormat.of(format);
         }
         CommandFailure.usageIf(
                 columns != null && (source.file == null || format != null),
@@ -243,22 +243,22 @@ public final class ProduceCommand extends OnCluster implements Callable<Integer>
     }
 
     private int sendFile(Path file) throws IOException {
-        Optional<Map<Columns.Part, String>> titles =
-                Optional.ofNullable(columns).map(Columns::wanted);
-        try (LineSource lines = LineSource.open(file, lineFormat.lineBytesMax())) {
+        Optional<Map<CsvHeaderFormat.MessageField, String>> titles =
+                Optional.ofNullable(columns).map(CsvHeaderFormat::wanted);
+        try (InputLineReader lines = InputLineReader.open(file, lineFormat.lineBytesMax())) {
             if (titles.isPresent()) {
-                Columns found = Columns.find(lines, titles.get());
+                CsvHeaderFormat found = CsvHeaderFormat.find(lines, titles.get());
                 if (found.titleLine() > 1) {
-                    common.say("argosy: skipped the lines before the header row, which is line " + found.titleLine());
+                    common.note("argosy: skipped the lines before the header row, which is line " + found.titleLine());
                 }
                 lineFormat = found;
             }
             int code = send(lineFormat.begin(lines, skipLines));
             if (lines.emptyLines() > 0) {
-                common.say(Words.format("argosy: skipped %,d empty lines", lines.emptyLines()));
+                common.note(TextFormatting.format("argosy: skipped %,d empty lines", lines.emptyLines()));
             }
             if (widerLines > 0) {
-                common.say(Words.format(
+                common.note(TextFormatting.format(
                         "argosy: %,d lines have more cells than --format has fields. The extra cells were sent as"
                                 + " part of the last field. To select single columns by header, use --columns",
                         widerLines));
@@ -267,30 +267,30 @@ public final class ProduceCommand extends OnCluster implements Callable<Integer>
         }
     }
 
-    private static ManySends.Bodies repeated(long count, byte[] body) {
+    private static BulkMessageSender.BodySource repeated(long count, byte[] body) {
         PrimitiveIterator.OfLong numbers = LongStream.rangeClosed(1, count).iterator();
         return () -> numbers.hasNext()
-                ? Optional.of(new LineSource.Line(numbers.nextLong(), body, body.length))
+                ? Optional.of(new InputLineReader.Line(numbers.nextLong(), body, body.length))
                 : Optional.empty();
     }
 
-    private int send(ManySends.Bodies bodies) {
+    private int send(BulkMessageSender.BodySource bodies) {
         startNanos = System.nanoTime();
         return oneWay ? sendOneWay(bodies) : sendMany(bodies);
     }
 
     private int sendOne(String text) {
-        common.show(new SendMessage(message(text.getBytes(UTF_8)), compression).send(common.access(), common::say));
-        return ExitCodes.OK;
+        common.show(new SendMessage(message(text.getBytes(UTF_8)), compression).send(common.access(), common::note));
+        return CliExitCodes.OK;
     }
 
-    private Producer producer(ClusterClient client) {
+    private Producer producer(RetryingClusterClient client) {
         return client.producer().compression(compression).build();
     }
 
     private Message message(byte[] line) {
         Message.Builder message = lineFormat.read(topic, line).keys(keys.toArray(String[]::new));
-        widerLines += lineFormat.takesSeveralCells(line) ? 1 : 0;
+        widerLines += lineFormat.hasExtraCells(line) ? 1 : 0;
         Optional.ofNullable(tag).ifPresent(message::tag);
         properties.forEach(message::property);
         Optional.ofNullable(partitionKey).ifPresent(message::partitionKey);
@@ -303,16 +303,17 @@ public final class ProduceCommand extends OnCluster implements Callable<Integer>
         return message.build();
     }
 
-    private int sendMany(ManySends.Bodies bodies) {
-        ManySends sends = new ManySends(source.file != null, skipLines);
+    private int sendMany(BulkMessageSender.BodySource bodies) {
+        BulkMessageSender sends = new BulkMessageSender(source.file != null, skipLines);
         boolean isNew;
-        Progress progress = new Progress("messages acknowledged", common.progress());
-        try (ClusterClient client = common.client();
+        ProgressLine progress = new ProgressLine("messages acknowledged", common.progress());
+        try (RetryingClusterClient client = common.client();
                 progress) {
             isNew = SendMessage.isNewTopic(client, topic, common.timeout());
             try (Producer producer = producer(client)) {
                 // The sending thread may block on input forever, so the shutdown hook reports the progress.
-                StopHook hook = new StopHook(() -> common.say("argosy: " + sends.stop(producer)));
+                RemovableShutdownHook hook =
+                        new RemovableShutdownHook(() -> common.note("argosy: " + sends.stop(producer)));
                 try {
                     sends.send(producer, bodies, this::message, this::pace, progress);
                 } finally {
@@ -321,33 +322,33 @@ public final class ProduceCommand extends OnCluster implements Callable<Integer>
             }
         }
         if (isNew && sends.acknowledged() > 0) {
-            common.say("argosy: created topic " + topic);
+            common.note("argosy: created topic " + topic);
         }
         if (sends.isStopped()) {
-            return ExitCodes.PARTIAL;
+            return CliExitCodes.PARTIAL;
         }
         if (sends.acknowledged() == 0 && sends.firstFailure().isPresent()) {
             throw SendMessage.explained(sends.firstFailure().get(), topic, common.access());
         }
         sends.report(common.output(), topic, progress);
-        sends.problem().ifPresent(problem -> common.say("argosy: " + problem));
+        sends.problem().ifPresent(problem -> common.note("argosy: " + problem));
         return sends.exitCode();
     }
 
-    private int sendOneWay(ManySends.Bodies bodies) {
-        Progress progress = new Progress("messages sent", common.progress());
+    private int sendOneWay(BulkMessageSender.BodySource bodies) {
+        ProgressLine progress = new ProgressLine("messages sent", common.progress());
         long refused = 0;
         String firstRefused = "";
-        try (ClusterClient client = common.client();
+        try (RetryingClusterClient client = common.client();
                 progress;
                 Producer producer = producer(client)) {
-            for (Optional<LineSource.Line> next = bodies.next(); next.isPresent(); next = bodies.next()) {
+            for (Optional<InputLineReader.Line> next = bodies.next(); next.isPresent(); next = bodies.next()) {
                 pace(progress.count());
                 try {
-                    producer.sendOneWay(ManySends.message(this::message, next.get()));
+                    producer.sendOneWay(BulkMessageSender.message(this::message, next.get()));
                     progress.add(1);
                 } catch (CommandFailure | ArgosyException.Refused e) {
-                    if (e instanceof ArgosyException.Refused topicRefused && isOfTopic(topicRefused)) {
+                    if (e instanceof ArgosyException.Refused topicRefused && isTopicError(topicRefused)) {
                         throw SendMessage.explained(topicRefused, topic, common.access());
                     }
                     if (source.file == null) {
@@ -355,40 +356,41 @@ public final class ProduceCommand extends OnCluster implements Callable<Integer>
                     }
                     refused++;
                     firstRefused = firstRefused.isEmpty()
-                            ? Words.format("line %,d: %s", next.get().number(), e.getMessage())
+                            ? TextFormatting.format("line %,d: %s", next.get().number(), e.getMessage())
                             : firstRefused;
                 }
             }
         } catch (IOException e) {
             throw new CommandFailure(
-                    progress.count() == 0 ? ExitCodes.FAILED : ExitCodes.PARTIAL,
-                    Words.format("sending stopped after %,d messages: %s", progress.count(), e.getMessage()));
+                    progress.count() == 0 ? CliExitCodes.FAILED : CliExitCodes.PARTIAL,
+                    TextFormatting.format("sending stopped after %,d messages: %s", progress.count(), e.getMessage()));
         }
         long sent = progress.count();
         common.show(
                 "OneWayReport",
-                Json.object()
+                JsonDocuments.object()
                         .put("topic", topic)
                         .put("sent", sent)
                         .put("refused", refused)
                         .put("millis", progress.elapsed().toMillis()),
-                () -> Words.format("sent %,d without waiting for acknowledgements%n", sent));
+                () -> TextFormatting.format("sent %,d without waiting for acknowledgements%n", sent));
         if (refused == 0) {
-            return ExitCodes.OK;
+            return CliExitCodes.OK;
         }
-        common.say(Words.format("argosy: skipped %,d invalid line(s). The first is %s", refused, firstRefused));
-        return sent == 0 ? ExitCodes.FAILED : ExitCodes.PARTIAL;
+        common.note(
+                TextFormatting.format("argosy: skipped %,d invalid line(s). The first is %s", refused, firstRefused));
+        return sent == 0 ? CliExitCodes.FAILED : CliExitCodes.PARTIAL;
     }
 
     /** Returns whether the error concerns the topic, so that all other lines would be rejected too. */
-    private static boolean isOfTopic(ArgosyException.Refused refused) {
-        return refused.code() == MissingTopic.TOPIC_NOT_FOUND || refused.code() == Code.ILLEGAL_TOPIC_VALUE;
+    private static boolean isTopicError(ArgosyException.Refused refused) {
+        return refused.code() == MissingTopicErrors.TOPIC_NOT_FOUND || refused.code() == Code.ILLEGAL_TOPIC_VALUE;
     }
 
     /** Sleeps as long as needed to stay within {@code --rate}. */
     private void pace(long sent) {
         if (rate != null) {
-            Waits.pace(startNanos, sent, rate);
+            BlockingDelays.pace(startNanos, sent, rate);
         }
     }
 }

@@ -1,13 +1,13 @@
 package io.argosy.cli.messages;
 
-import io.argosy.server.config.ValueType;
+import io.argosy.server.config.ConfigValueType;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
 /** Parses a size with a unit, such as {@code 1KiB}, or a plain number of bytes. */
 final class SizeConverter implements ITypeConverter<Integer> {
 
-    private static final ValueType<Long> SIZE = ValueType.bytes(0, Integer.MAX_VALUE);
+    private static final ConfigValueType<Long> SIZE = ConfigValueType.bytes(0, Integer.MAX_VALUE);
 
     @Override
     public Integer convert(String text) {

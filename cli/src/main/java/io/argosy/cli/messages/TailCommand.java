@@ -1,12 +1,12 @@
 package io.argosy.cli.messages;
 
 import io.argosy.admin.AdminClient;
+import io.argosy.admin.BrokerGroupFanOut;
+import io.argosy.admin.BrokerGroupFanOut.GroupResult;
+import io.argosy.admin.CliExitCodes;
 import io.argosy.admin.CommandFailure;
-import io.argosy.admin.EachBrokerGroup;
-import io.argosy.admin.EachBrokerGroup.Part;
-import io.argosy.admin.ExitCodes;
-import io.argosy.admin.query.ShownMessage;
-import io.argosy.cli.connection.OnCluster;
+import io.argosy.admin.query.DisplayMessage;
+import io.argosy.cli.connection.ClusterClientCommand;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.proto.v1.FindMessagesRequest;
 import io.argosy.proto.v1.FindMessagesResponse;
@@ -33,7 +33,7 @@ import picocli.CommandLine.Parameters;
             "Runs until Ctrl-C. With -o json, prints one object per line."
         },
         footer = {"argosy tail orders", "argosy tail orders --lines 100 --no-follow"})
-public final class TailCommand extends OnCluster implements Callable<Integer> {
+public final class TailCommand extends ClusterClientCommand implements Callable<Integer> {
 
     private static final long PAUSE_MILLIS = 300;
     private static final int PAGE = 500;
@@ -53,7 +53,7 @@ public final class TailCommand extends OnCluster implements Callable<Integer> {
     @Option(
             names = "--format",
             paramLabel = "FORMAT",
-            description = "Output template for each message: " + PrintFormat.HELP)
+            description = "Output template for each message: " + MessageOutputTemplate.HELP)
     private @Nullable String format;
 
     @Mixin
@@ -65,30 +65,30 @@ public final class TailCommand extends OnCluster implements Callable<Integer> {
     @Override
     public Integer call() throws InterruptedException {
         CommandFailure.usageIf(lines < 0 || lines > 1000, "--lines must be from 0 to 1000");
-        PrintFormat chosen = PrintFormat.of(format == null ? "%t  %k  %v" : format);
+        MessageOutputTemplate chosen = MessageOutputTemplate.of(format == null ? "%t  %k  %v" : format);
         FindMessagesRequest.Builder request = FindMessagesRequest.newBuilder().setTopic(topic);
         filter.into(request);
-        EachBrokerGroup each = new EachBrokerGroup(common::say);
+        BrokerGroupFanOut each = new BrokerGroupFanOut(common::note);
         try (AdminClient admin = common.admin()) {
             List<Group> groups = admin.groups();
-            List<ShownMessage> last = new ArrayList<>();
+            List<DisplayMessage> last = new ArrayList<>();
             boolean whole = true;
-            for (Part<Newest> part : each.ask(admin, groups, group -> newest(admin, group, request))) {
+            for (GroupResult<NewestMessages> part : each.ask(admin, groups, group -> newest(admin, group, request))) {
                 last.addAll(part.answer().messages);
                 whole &= part.answer().whole;
                 next.put(part.group().name(), part.answer().end);
             }
             last.sort((one, other) -> other.storedAt().compareTo(one.storedAt()));
-            List<ShownMessage> begin = new ArrayList<>(last.subList(0, Math.min(lines, last.size())));
+            List<DisplayMessage> begin = new ArrayList<>(last.subList(0, Math.min(lines, last.size())));
             Collections.reverse(begin);
             begin.forEach(message -> print(chosen, message));
             if (!whole) {
-                common.say(
+                common.note(
                         "argosy: the search timed out before it covered the whole topic, so there may be more messages. Use"
                                 + " a longer --timeout");
             }
             if (once && !whole) {
-                return ExitCodes.PARTIAL;
+                return CliExitCodes.PARTIAL;
             }
             while (!once && !common.isOutputBroken()) {
                 boolean more = false;
@@ -109,34 +109,35 @@ public final class TailCommand extends OnCluster implements Callable<Integer> {
      * @param end the pagination token from which to follow new messages
      * @param whole false if the search timed out before it found enough messages
      */
-    private record Newest(List<ShownMessage> messages, String end, boolean whole) {}
+    private record NewestMessages(List<DisplayMessage> messages, String end, boolean whole) {}
 
     /**
      * Fetches the newest messages page by page. A page can be short if messages are large or the filter matches few of
      * them.
      */
-    private Newest newest(AdminClient admin, Group group, FindMessagesRequest.Builder request) {
+    private NewestMessages newest(AdminClient admin, Group group, FindMessagesRequest.Builder request) {
         long endNanos = System.nanoTime() + common.timeout().toNanos();
         int wanted = Math.max(1, lines);
-        List<ShownMessage> messages = new ArrayList<>();
+        List<DisplayMessage> messages = new ArrayList<>();
         String end = "";
         String following = "";
         do {
             var page = request.clone().setNewestFirst(true).setLimit(wanted - messages.size());
             FindMessagesResponse answer = ask(admin, group, page.setNext(following));
-            answer.getMessagesList().forEach(found -> messages.add(ShownMessage.of(found, group.name())));
+            answer.getMessagesList().forEach(found -> messages.add(DisplayMessage.of(found, group.name())));
             end = end.isEmpty() ? answer.getEnd() : end;
             following = answer.getNext();
         } while (!following.isEmpty() && messages.size() < lines && System.nanoTime() - endNanos < 0);
-        return new Newest(messages, end, following.isEmpty() || messages.size() >= lines);
+        return new NewestMessages(messages, end, following.isEmpty() || messages.size() >= lines);
     }
 
     /** Prints the next page of new messages, and returns whether another page is available immediately. */
-    private boolean follow(AdminClient admin, Group group, FindMessagesRequest.Builder request, PrintFormat chosen) {
+    private boolean follow(
+            AdminClient admin, Group group, FindMessagesRequest.Builder request, MessageOutputTemplate chosen) {
         FindMessagesResponse answer =
                 ask(admin, group, request.clone().setLimit(PAGE).setNext(next.getOrDefault(group.name(), "")));
         for (FoundMessage found : answer.getMessagesList()) {
-            print(chosen, ShownMessage.of(found, group.name()));
+            print(chosen, DisplayMessage.of(found, group.name()));
         }
         next.put(group.name(), answer.getNext().isEmpty() ? answer.getEnd() : answer.getNext());
         return !answer.getNext().isEmpty();
@@ -147,8 +148,8 @@ public final class TailCommand extends OnCluster implements Callable<Integer> {
         return admin.ask(group, stub -> stub.findMessages(asked));
     }
 
-    private void print(PrintFormat chosen, ShownMessage message) {
+    private void print(MessageOutputTemplate chosen, DisplayMessage message) {
         Supplier<String> line = () -> chosen.text(message, !common.isPiped()) + System.lineSeparator();
-        common.output().item("Message", message, ShownMessage.FIELDS, line);
+        common.output().item("Message", message, DisplayMessage.FIELDS, line);
     }
 }

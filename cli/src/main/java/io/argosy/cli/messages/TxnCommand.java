@@ -1,14 +1,14 @@
 package io.argosy.cli.messages;
 
 import io.argosy.admin.AdminClient;
+import io.argosy.admin.BrokerGroupFanOut;
 import io.argosy.admin.CommandFailure;
-import io.argosy.admin.EachBrokerGroup;
-import io.argosy.admin.change.Change;
+import io.argosy.admin.change.ClusterChange;
 import io.argosy.admin.change.EndTransaction;
 import io.argosy.admin.query.ListTransactions;
-import io.argosy.cli.basics.CommandGroup;
+import io.argosy.cli.basics.ParentCommand;
 import io.argosy.cli.connection.ChangeCommand;
-import io.argosy.cli.connection.OnEachGroup;
+import io.argosy.cli.connection.MultiBrokerGroupCommand;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -19,7 +19,7 @@ import picocli.CommandLine.Parameters;
         description = "Lists open transactions, and commits or rolls them back.",
         subcommands = {TxnCommand.ListOpen.class, TxnCommand.Commit.class, TxnCommand.Rollback.class},
         footer = "argosy txn list --parked")
-public final class TxnCommand extends CommandGroup {
+public final class TxnCommand extends ParentCommand {
 
     /** {@code argosy txn list}: lists open transactions, oldest first. */
     @Command(
@@ -34,7 +34,7 @@ public final class TxnCommand extends CommandGroup {
                 "Exits with code 5 if a broker group could not be queried."
             },
             footer = "argosy txn list --parked")
-    static final class ListOpen extends OnEachGroup {
+    static final class ListOpen extends MultiBrokerGroupCommand {
         @Option(names = "--parked", description = "List only parked transactions (open for more than 7 minutes)")
         private boolean parked;
 
@@ -45,25 +45,25 @@ public final class TxnCommand extends CommandGroup {
         private int count = 100;
 
         @Override
-        protected void checkWords() {
+        protected void validateArgs() {
             CommandFailure.usageIf(count < 1, "--count must be 1 or more");
         }
 
         @Override
-        protected void run(AdminClient admin, EachBrokerGroup each) {
+        protected void run(AdminClient admin, BrokerGroupFanOut each) {
             common.output().list(new ListTransactions(parked, count).run(admin, each));
         }
     }
 
     /** The base class of the commit and rollback commands. */
-    abstract static class End extends ChangeCommand {
+    abstract static class EndTransactionCommand extends ChangeCommand {
         @Parameters(paramLabel = "TRANSACTION", description = "Transaction ID, as shown by 'argosy txn list'")
         private String id = "";
 
         abstract boolean commits();
 
         @Override
-        protected Change change() {
+        protected ClusterChange change() {
             return new EndTransaction(id, commits());
         }
     }
@@ -73,7 +73,7 @@ public final class TxnCommand extends CommandGroup {
             name = "commit",
             description = "Commits an open transaction, so that its message is delivered.",
             footer = "argosy txn commit TRANSACTION")
-    static final class Commit extends End {
+    static final class Commit extends EndTransactionCommand {
         @Override
         boolean commits() {
             return true;
@@ -85,7 +85,7 @@ public final class TxnCommand extends CommandGroup {
             name = "rollback",
             description = "Rolls back an open transaction, so that its message is never delivered.",
             footer = "argosy txn rollback TRANSACTION")
-    static final class Rollback extends End {
+    static final class Rollback extends EndTransactionCommand {
         @Override
         boolean commits() {
             return false;

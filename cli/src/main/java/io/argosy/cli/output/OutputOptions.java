@@ -2,7 +2,7 @@ package io.argosy.cli.output;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.argosy.admin.change.ChangeResult;
-import io.argosy.admin.query.Report;
+import io.argosy.admin.query.QueryResult;
 import java.io.PrintWriter;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -30,13 +30,13 @@ public class OutputOptions {
         return command;
     }
 
-    public final Output output() {
-        return new Output(format, StandardOutput.escapedOnTerminal(out()));
+    public final ResultPrinter output() {
+        return new ResultPrinter(format, StandardOutput.escapedOnTerminal(out()));
     }
 
     /** Like {@link #output}, but does not escape control characters on a terminal. */
-    public final Output rawOutput() {
-        return new Output(format, out());
+    public final ResultPrinter rawOutput() {
+        return new ResultPrinter(format, out());
     }
 
     /** Prints the result of the command. */
@@ -45,25 +45,25 @@ public class OutputOptions {
     }
 
     /** Prints a result whose human-readable form is one sentence. */
-    public final void tell(String kind, ObjectNode body, String sentence) {
+    public final void showText(String kind, ObjectNode body, String sentence) {
         show(kind, body, () -> sentence + System.lineSeparator());
     }
 
     public final boolean isTerminal() {
-        return kind(out()) == StandardOutput.Kind.TERMINAL;
+        return kind(out()) == StandardOutput.Destination.TERMINAL;
     }
 
     private PrintWriter out() {
         return command.commandLine().getOut();
     }
 
-    private static StandardOutput.Kind kind(PrintWriter writer) {
-        return writer instanceof StandardOutput standard ? standard.kind() : StandardOutput.Kind.FILE;
+    private static StandardOutput.Destination kind(PrintWriter writer) {
+        return writer instanceof StandardOutput standard ? standard.kind() : StandardOutput.Destination.FILE;
     }
 
     /** Returns whether standard output is a pipe. */
     public final boolean isPiped() {
-        return kind(out()) == StandardOutput.Kind.PIPE;
+        return kind(out()) == StandardOutput.Destination.PIPE;
     }
 
     /** Returns why writing to standard output failed. */
@@ -74,16 +74,16 @@ public class OutputOptions {
     /** Returns the writer for a progress line: standard error if it is a terminal, and otherwise empty. */
     public final Optional<PrintWriter> progress() {
         return Optional.of(command.commandLine().getErr())
-                .filter(writer -> kind(writer) == StandardOutput.Kind.TERMINAL);
+                .filter(writer -> kind(writer) == StandardOutput.Destination.TERMINAL);
     }
 
     /**
      * Returns a screen for redrawing a table in place. Empty unless the format is a table and the output is a terminal.
      */
-    public final Optional<Screen> screen() {
+    public final Optional<TerminalScreen> screen() {
         return Optional.of(out())
-                .filter(writer -> format == OutputFormat.TABLE && kind(writer) == StandardOutput.Kind.TERMINAL)
-                .map(Screen::new);
+                .filter(writer -> format == OutputFormat.TABLE && kind(writer) == StandardOutput.Destination.TERMINAL)
+                .map(TerminalScreen::new);
     }
 
     /** Returns whether writing to standard output has failed. */
@@ -92,18 +92,18 @@ public class OutputOptions {
     }
 
     /** Prints a note or warning to standard error. */
-    public final void say(String text) {
+    public final void note(String text) {
         command.commandLine().getErr().println(text);
         command.commandLine().getErr().flush();
     }
 
     /** Prints the result of a change, and then its notes. */
     public final void show(ChangeResult result) {
-        show(result, () -> result.text(Table.width()));
-        result.notes().forEach(this::say);
+        show(result, () -> result.text(TerminalTable.width()));
+        result.notes().forEach(this::note);
     }
 
-    public final void show(Report report, Supplier<String> forPeople) {
+    public final void show(QueryResult report, Supplier<String> forPeople) {
         show(report.kind(), report.json(), forPeople);
     }
 }

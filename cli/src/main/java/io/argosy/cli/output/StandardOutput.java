@@ -2,8 +2,8 @@ package io.argosy.cli.output;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.argosy.admin.FileProblem;
-import io.argosy.admin.format.ControlCharacters;
+import io.argosy.admin.FileErrorText;
+import io.argosy.admin.format.ControlCharEscaper;
 import java.io.BufferedWriter;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
@@ -22,7 +22,7 @@ import java.nio.file.Path;
 public final class StandardOutput extends PrintWriter {
 
     /** The type of destination that a stream is connected to. */
-    public enum Kind {
+    public enum Destination {
         /** An interactive terminal. */
         TERMINAL,
         /** A pipe, whose reader may exit at any time. */
@@ -31,14 +31,14 @@ public final class StandardOutput extends PrintWriter {
         FILE
     }
 
-    private final Target target;
-    private final Kind kind;
+    private final ErrorRecordingStream target;
+    private final Destination kind;
 
-    public StandardOutput(OutputStream out, Kind kind) {
-        this(new Target(out), kind);
+    public StandardOutput(OutputStream out, Destination kind) {
+        this(new ErrorRecordingStream(out), kind);
     }
 
-    private StandardOutput(Target target, Kind kind) {
+    private StandardOutput(ErrorRecordingStream target, Destination kind) {
         super(new BufferedWriter(new OutputStreamWriter(target, UTF_8)), true);
         this.target = target;
         this.kind = kind;
@@ -56,19 +56,19 @@ public final class StandardOutput extends PrintWriter {
      * Detects a stream's destination. The launcher script reports which streams are terminals, because the JVM cannot
      * test a single stream.
      */
-    private static Kind kind(int descriptor) {
+    private static Destination kind(int descriptor) {
         if (System.getProperty("argosy.terminals", "").indexOf('0' + descriptor) >= 0) {
-            return Kind.TERMINAL;
+            return Destination.TERMINAL;
         }
         try {
             Path link = Files.readSymbolicLink(Path.of("/proc/self/fd/" + descriptor));
-            return link.toString().startsWith("pipe:") ? Kind.PIPE : Kind.FILE;
+            return link.toString().startsWith("pipe:") ? Destination.PIPE : Destination.FILE;
         } catch (IOException | UnsupportedOperationException e) {
-            return Kind.FILE; // Not every system has /proc.
+            return Destination.FILE; // Not every system has /proc.
         }
     }
 
-    public Kind kind() {
+    public Destination kind() {
         return kind;
     }
 
@@ -78,10 +78,10 @@ public final class StandardOutput extends PrintWriter {
     }
 
     /** Records the first write failure, which a PrintWriter would hide. */
-    private static final class Target extends FilterOutputStream {
+    private static final class ErrorRecordingStream extends FilterOutputStream {
         private volatile String failure = "";
 
-        Target(OutputStream out) {
+        ErrorRecordingStream(OutputStream out) {
             super(out);
         }
 
@@ -96,7 +96,7 @@ public final class StandardOutput extends PrintWriter {
                 out.write(bytes, from, count);
             } catch (IOException e) {
                 if (failure.isEmpty()) {
-                    failure = FileProblem.of(e);
+                    failure = FileErrorText.of(e);
                 }
                 throw e;
             }
@@ -105,8 +105,8 @@ public final class StandardOutput extends PrintWriter {
 
     /** Escapes control characters if the writer is a terminal. */
     public static PrintWriter escapedOnTerminal(PrintWriter out) {
-        return out instanceof StandardOutput standard && standard.kind() == Kind.TERMINAL
-                ? ControlCharacters.escaping(out)
+        return out instanceof StandardOutput standard && standard.kind() == Destination.TERMINAL
+                ? ControlCharEscaper.escaping(out)
                 : out;
     }
 }

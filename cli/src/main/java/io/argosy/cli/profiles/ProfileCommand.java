@@ -1,17 +1,17 @@
 package io.argosy.cli.profiles;
 
 import io.argosy.admin.CommandFailure;
-import io.argosy.admin.format.Fields;
-import io.argosy.admin.format.Json;
-import io.argosy.cli.basics.CommandGroup;
-import io.argosy.cli.connection.MainOptions;
-import io.argosy.cli.connection.OnCluster;
-import io.argosy.cli.connection.Profile;
-import io.argosy.cli.connection.Profiles;
-import io.argosy.cli.connection.Surroundings;
+import io.argosy.admin.format.JsonDocuments;
+import io.argosy.admin.format.OutputFields;
+import io.argosy.cli.basics.ParentCommand;
+import io.argosy.cli.connection.CliEnvironment;
+import io.argosy.cli.connection.ClusterClientCommand;
+import io.argosy.cli.connection.ConnectionProfile;
+import io.argosy.cli.connection.ProfileStore;
+import io.argosy.cli.connection.RootCommandOptions;
 import io.argosy.cli.output.OfflineCommand;
 import io.argosy.cli.output.OutputOptions;
-import io.argosy.cli.output.Table;
+import io.argosy.cli.output.TerminalTable;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -38,27 +38,27 @@ import picocli.CommandLine.Parameters;
             ProfileCommand.Use.class,
             ProfileCommand.Show.class,
             ProfileCommand.Remove.class,
-            ProfileCommand.Started.class
+            ProfileCommand.RegisterLocalCluster.class
         },
         footer = {"argosy profile list", "argosy profile use production"})
-public final class ProfileCommand extends CommandGroup {
+public final class ProfileCommand extends ParentCommand {
 
-    private static Surroundings around(OutputOptions options) {
-        return MainOptions.surroundingsOf(options.command());
+    private static CliEnvironment around(OutputOptions options) {
+        return RootCommandOptions.environmentOf(options.command());
     }
 
     /** The base class of profile commands that take no connection options. */
-    abstract static class OnProfiles extends OfflineCommand implements Runnable {
+    abstract static class ProfileStoreCommand extends OfflineCommand implements Runnable {
 
-        final Profiles profiles() {
+        final ProfileStore profiles() {
             return around(common).requireProfiles();
         }
 
         /** Warns if an environment variable overrides the selected profile. */
-        final void sayWhatCountsFirst() {
+        final void warnIfOverridden() {
             for (String variable : List.of("ARGOSY_ENDPOINTS", "ARGOSY_PROFILE")) {
                 if (!around(common).environment().getOrDefault(variable, "").isBlank()) {
-                    common.say("argosy: " + variable
+                    common.note("argosy: " + variable
                             + " is set in this shell and takes precedence over the profile; to use the profile, run: unset "
                             + variable);
                 }
@@ -74,34 +74,35 @@ public final class ProfileCommand extends CommandGroup {
                         + " environment variables. The command does not contact the cluster."
             },
             footer = "argosy profile create production --endpoints namesrv1:8081 --secret-file cluster.secret")
-    static final class Create extends OnCluster implements Runnable {
+    static final class Create extends ClusterClientCommand implements Runnable {
 
         @Parameters(paramLabel = "NAME", description = "Name of the new profile")
         private String name = "";
 
         @Override
         public void run() {
-            Profiles profiles = around(common).requireProfiles();
+            ProfileStore profiles = around(common).requireProfiles();
             Path file = profiles.file(name);
             CommandFailure.usageIf(
                     Files.exists(file),
                     "profile '" + name + "' already exists: edit " + file + ", or first run 'argosy profile remove "
                             + name + "'");
-            common.requireTls();
+            common.validateTls();
             Map<String, String> options = new HashMap<>(common.clusterOptions());
             CommandFailure.usageIf(
                     options.containsKey("user") != options.containsKey("user-secret-file"),
                     "--user and --user-secret-file must be used together");
-            options.replaceAll((option, value) -> Profile.FILES.contains(option) ? absolute(option, value) : value);
+            options.replaceAll(
+                    (option, value) -> ConnectionProfile.FILES.contains(option) ? absolute(option, value) : value);
             try {
-                profiles.save(new Profile(name, options, Optional.empty()));
+                profiles.save(new ConnectionProfile(name, options, Optional.empty()));
             } catch (IllegalArgumentException e) {
                 throw CommandFailure.usage(String.valueOf(e.getMessage()));
             }
             common.show(
                     "ProfileCreated",
-                    Json.object().put("name", name).put("file", file.toString()),
-                    () -> Table.of(Show.FIELDS, Show.rows(common.clusterOptions(), common.defaults()::origin))
+                    JsonDocuments.object().put("name", name).put("file", file.toString()),
+                    () -> TerminalTable.of(Show.FIELDS, Show.rows(common.clusterOptions(), common.defaults()::origin))
                             + "saved in " + file + "; to select it: argosy profile use " + name
                             + System.lineSeparator());
         }
@@ -121,14 +122,14 @@ public final class ProfileCommand extends CommandGroup {
             name = "list",
             description = "Lists the profiles, and marks the current profile.",
             footer = "argosy profile list")
-    static final class ListAll extends OnProfiles {
+    static final class ListAll extends ProfileStoreCommand {
 
         /**
          * The table row of one profile.
          *
          * @param profile empty if the profile's file is invalid
          */
-        private record Row(String name, boolean isCurrent, Optional<Profile> profile) {
+        private record Row(String name, boolean isCurrent, Optional<ConnectionProfile> profile) {
 
             String state() {
                 return profile.map(read -> read.runsIn().isEmpty() ? "saved" : read.hasEnded() ? "ended" : "running")
@@ -136,7 +137,7 @@ public final class ProfileCommand extends CommandGroup {
             }
         }
 
-        private static final Fields<Row> FIELDS = new Fields<Row>()
+        private static final OutputFields<Row> FIELDS = new OutputFields<Row>()
                 .both("PROFILE", "name", Row::name)
                 .json("current", Row::isCurrent)
                 .column("CURRENT", row -> row.isCurrent ? "yes" : "")
@@ -145,7 +146,7 @@ public final class ProfileCommand extends CommandGroup {
                         "USER",
                         "user",
                         row -> row.profile.map(read -> read.options().get("user")))
-                .both("ENDPOINTS", "endpoints", row -> row.profile.map(Profile::endpoints));
+                .both("ENDPOINTS", "endpoints", row -> row.profile.map(ConnectionProfile::endpoints));
 
         @Override
         public void run() {
@@ -154,14 +155,14 @@ public final class ProfileCommand extends CommandGroup {
                     .map(name -> new Row(name, current.equals(Optional.of(name)), read(name)))
                     .toList();
             common.output().list("Profile", rows, FIELDS);
-            sayWhatCountsFirst();
+            warnIfOverridden();
         }
 
-        private Optional<Profile> read(String name) {
+        private Optional<ConnectionProfile> read(String name) {
             try {
                 return Optional.of(profiles().read(name));
             } catch (CommandFailure e) {
-                common.say("argosy: " + e.getMessage());
+                common.note("argosy: " + e.getMessage());
                 return Optional.empty();
             }
         }
@@ -171,7 +172,7 @@ public final class ProfileCommand extends CommandGroup {
             name = "use",
             description = "Selects the profile that commands use by default.",
             footer = "argosy profile use production")
-    static final class Use extends OnProfiles {
+    static final class Use extends ProfileStoreCommand {
 
         @Parameters(paramLabel = "NAME", description = "Name of the profile, or 'none' to use no profile")
         private String name = "";
@@ -179,14 +180,14 @@ public final class ProfileCommand extends CommandGroup {
         @Override
         public void run() {
             profiles().choose(name);
-            common.tell(
+            common.showText(
                     "ProfileChosen",
-                    Json.object().put("name", name),
-                    name.equals(Profiles.NONE)
+                    JsonDocuments.object().put("name", name),
+                    name.equals(ProfileStore.NONE)
                             ? "commands use no profile"
                             : "commands use profile " + name + ", at "
                                     + profiles().read(name).endpoints());
-            sayWhatCountsFirst();
+            warnIfOverridden();
         }
     }
 
@@ -195,30 +196,30 @@ public final class ProfileCommand extends CommandGroup {
             description = "Shows a profile. If you omit the name, the command shows the connection options in effect"
                     + " and the source of each option.",
             footer = "argosy profile show production")
-    static final class Show extends OnCluster implements Runnable {
+    static final class Show extends ClusterClientCommand implements Runnable {
 
-        private record Value(String option, String value, String origin) {}
+        private record OptionRow(String option, String value, String origin) {}
 
-        private static final Fields<Value> FIELDS = new Fields<Value>()
-                .both("OPTION", "option", Value::option)
-                .both("FROM", "from", Value::origin)
-                .both("VALUE", "value", Value::value);
+        private static final OutputFields<OptionRow> FIELDS = new OutputFields<OptionRow>()
+                .both("OPTION", "option", OptionRow::option)
+                .both("FROM", "from", OptionRow::origin)
+                .both("VALUE", "value", OptionRow::value);
 
         @Parameters(paramLabel = "NAME", arity = "0..1", description = "Name of the profile")
         private @Nullable String name;
 
         @Override
         public void run() {
-            List<Value> rows = name == null
+            List<OptionRow> rows = name == null
                     ? rows(common.clusterOptions(), common.defaults()::origin)
                     : rows(around(common).requireProfiles().read(name).options(), option -> "profile " + name);
             common.output().list("ProfileOption", rows, FIELDS);
         }
 
-        private static List<Value> rows(Map<String, String> options, UnaryOperator<String> origin) {
-            return Profile.OPTIONS.stream()
+        private static List<OptionRow> rows(Map<String, String> options, UnaryOperator<String> origin) {
+            return ConnectionProfile.OPTIONS.stream()
                     .filter(options::containsKey)
-                    .map(option -> new Value(option, options.getOrDefault(option, ""), origin.apply(option)))
+                    .map(option -> new OptionRow(option, options.getOrDefault(option, ""), origin.apply(option)))
                     .toList();
         }
     }
@@ -227,7 +228,7 @@ public final class ProfileCommand extends CommandGroup {
             name = "remove",
             description = "Deletes a profile. The cluster and the files that the profile refers to are not affected.",
             footer = "argosy profile remove production")
-    static final class Remove extends OnProfiles {
+    static final class Remove extends ProfileStoreCommand {
 
         @Parameters(paramLabel = "NAME", description = "Name of the profile")
         private String name = "";
@@ -235,7 +236,7 @@ public final class ProfileCommand extends CommandGroup {
         @Override
         public void run() {
             profiles().remove(name);
-            common.tell("ProfileRemoved", Json.object().put("name", name), "removed profile " + name);
+            common.showText("ProfileRemoved", JsonDocuments.object().put("name", name), "removed profile " + name);
         }
     }
 
@@ -244,7 +245,7 @@ public final class ProfileCommand extends CommandGroup {
             hidden = true,
             description = "Writes the profile of a newly started cluster, for use by cluster.sh. Prints the"
                     + " profile's name and the option that selects the profile.")
-    static final class Started extends OnCluster implements Runnable {
+    static final class RegisterLocalCluster extends ClusterClientCommand implements Runnable {
 
         @Option(
                 names = "--dir",
@@ -255,7 +256,7 @@ public final class ProfileCommand extends CommandGroup {
 
         @Override
         public void run() {
-            LocalProfile written = LocalProfile.write(
+            LocalClusterProfile written = LocalClusterProfile.write(
                     around(common),
                     "local",
                     common.endpoints(),
@@ -264,10 +265,10 @@ public final class ProfileCommand extends CommandGroup {
                                     "cannot write the profile 'local' because --secret-file is missing; pass the file that"
                                             + " contains the cluster secret")),
                     folder);
-            common.tell(
+            common.showText(
                     "ProfileStarted",
-                    Json.object().put("name", written.name()).put("current", written.isCurrent()),
-                    written.name() + written.words());
+                    JsonDocuments.object().put("name", written.name()).put("current", written.isCurrent()),
+                    written.name() + written.profileArgs());
         }
     }
 }

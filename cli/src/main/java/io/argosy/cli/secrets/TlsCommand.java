@@ -2,15 +2,15 @@ package io.argosy.cli.secrets;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.argosy.admin.CommandFailure;
-import io.argosy.admin.FileProblem;
-import io.argosy.admin.format.Json;
-import io.argosy.admin.format.Words;
-import io.argosy.cli.basics.CommandGroup;
+import io.argosy.admin.FileErrorText;
+import io.argosy.admin.format.JsonDocuments;
+import io.argosy.admin.format.TextFormatting;
+import io.argosy.cli.basics.ParentCommand;
 import io.argosy.cli.output.OfflineCommand;
-import io.argosy.wire.access.SettingsRules;
-import io.argosy.wire.tls.Authority;
+import io.argosy.wire.access.ClusterSettingsValidator;
+import io.argosy.wire.tls.CertificateAuthority;
+import io.argosy.wire.tls.PemCodec;
 import io.argosy.wire.tls.PemFiles;
-import io.argosy.wire.tls.PemText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,9 +34,9 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "tls",
         description = "Generates TLS certificates for servers and users. No running cluster is needed.",
-        subcommands = {TlsCommand.Init.class, TlsCommand.Client.class},
+        subcommands = {TlsCommand.Init.class, TlsCommand.CreateClientCertificate.class},
         footer = "argosy tls init --hosts broker1,broker2,broker3")
-public final class TlsCommand extends CommandGroup {
+public final class TlsCommand extends ParentCommand {
 
     private static final String AUTHORITY = "authority";
     private static final Duration AUTHORITY_VALID = Duration.ofDays(3650);
@@ -44,7 +44,7 @@ public final class TlsCommand extends CommandGroup {
     /**
      * The {@code --out} and {@code --days} options. Reads and writes the certificates and keys in the output directory.
      */
-    static final class Folder {
+    static final class CertificateDirectory {
 
         private static final SecureRandom RANDOM = new SecureRandom();
 
@@ -74,27 +74,27 @@ public final class TlsCommand extends CommandGroup {
             return folder.resolve(name + ".key");
         }
 
-        Authority authority(boolean mayBeNew) {
+        CertificateAuthority authority(boolean mayBeNew) {
             try {
                 if (Files.exists(certificate(AUTHORITY))) {
-                    return Authority.read(new PemFiles(certificate(AUTHORITY), key(AUTHORITY)));
+                    return CertificateAuthority.read(new PemFiles(certificate(AUTHORITY), key(AUTHORITY)));
                 }
                 CommandFailure.usageIf(
                         !mayBeNew,
                         "the CA certificate " + certificate(AUTHORITY)
                                 + " does not exist: create the CA with 'argosy tls init', or pass its directory with --out");
-                Authority made = Authority.create(Instant.now(), AUTHORITY_VALID, RANDOM);
+                CertificateAuthority made = CertificateAuthority.create(Instant.now(), AUTHORITY_VALID, RANDOM);
                 write(AUTHORITY, made.key(), made.certificate());
                 return made;
             } catch (GeneralSecurityException e) {
                 throw CommandFailure.failed("the certificate authority cannot be used: " + e.getMessage());
             } catch (IOException e) {
-                throw CommandFailure.failed("cannot read the certificate authority: " + FileProblem.of(e));
+                throw CommandFailure.failed("cannot read the certificate authority: " + FileErrorText.of(e));
             }
         }
 
         ObjectNode json(String name) {
-            return Json.object()
+            return JsonDocuments.object()
                     .put("certificate", certificate(name).toAbsolutePath().toString())
                     .put("key", key(name).toAbsolutePath().toString())
                     .put("authority", certificate(AUTHORITY).toAbsolutePath().toString());
@@ -107,11 +107,11 @@ public final class TlsCommand extends CommandGroup {
         void write(String name, PrivateKey key, X509Certificate certificate) {
             try {
                 Files.createDirectories(folder);
-                replace(key(name), PemText.of(key));
-                replace(certificate(name), PemText.of(certificate));
+                replace(key(name), PemCodec.of(key));
+                replace(certificate(name), PemCodec.of(certificate));
             } catch (IOException | GeneralSecurityException e) {
                 throw CommandFailure.failed("cannot write to " + folder + ": "
-                        + (e instanceof IOException io ? FileProblem.of(io) : e.getMessage()));
+                        + (e instanceof IOException io ? FileErrorText.of(io) : e.getMessage()));
             }
         }
 
@@ -143,7 +143,7 @@ public final class TlsCommand extends CommandGroup {
     static final class Init extends OfflineCommand implements Runnable {
 
         @Mixin
-        private final Folder folder = new Folder();
+        private final CertificateDirectory folder = new CertificateDirectory();
 
         @Option(
                 names = "--hosts",
@@ -161,18 +161,19 @@ public final class TlsCommand extends CommandGroup {
                         !host.matches("[A-Za-z0-9_*][A-Za-z0-9._-]*|[0-9a-fA-F:]+"),
                         "--hosts: '" + host + "' is not a valid host name or IP address");
             }
-            Authority authority = folder.authority(true);
+            CertificateAuthority authority = folder.authority(true);
             List<ObjectNode> made = new ArrayList<>();
             StringBuilder text = new StringBuilder();
             for (String host : hosts) {
                 try {
-                    Authority.Issued issued = authority.forServer(host, Instant.now(), valid, Folder.RANDOM);
+                    CertificateAuthority.IssuedCertificate issued =
+                            authority.forServer(host, Instant.now(), valid, CertificateDirectory.RANDOM);
                     folder.write("server-" + host, issued.key(), issued.certificate());
                 } catch (GeneralSecurityException e) {
                     throw CommandFailure.failed("cannot create a certificate: " + e.getMessage());
                 }
                 made.add(folder.json("server-" + host).put("host", host));
-                text.append(Words.format(
+                text.append(TextFormatting.format(
                         "# for brokers and name servers on %s%nclient:%n  tls: preferred    # change to required once all"
                                 + " clients use TLS%n  tlsCertificate: %s%n  tlsKey: %s%n  tlsUsers: %s%n",
                         host,
@@ -180,7 +181,7 @@ public final class TlsCommand extends CommandGroup {
                         folder.key("server-" + host).toAbsolutePath(),
                         folder.certificate(AUTHORITY).toAbsolutePath()));
             }
-            text.append(Words.format(
+            text.append(TextFormatting.format(
                     "# clients must trust %s. Keep %s in a safe place: it is the CA's private key%n",
                     folder.certificate(AUTHORITY), folder.key(AUTHORITY)));
             common.output().list("Certificate", made, text::toString);
@@ -196,21 +197,22 @@ public final class TlsCommand extends CommandGroup {
                         + " certificate."
             },
             footer = "argosy tls client shop --days 90")
-    static final class Client extends OfflineCommand implements Runnable {
+    static final class CreateClientCertificate extends OfflineCommand implements Runnable {
 
         @Mixin
-        private final Folder folder = new Folder();
+        private final CertificateDirectory folder = new CertificateDirectory();
 
         @Parameters(paramLabel = "USER", description = "Name of the user, as passed to 'argosy user create'")
         private String user = "";
 
         @Override
         public void run() {
-            CommandFailure.usageIf(SettingsRules.nameProblem(user));
+            CommandFailure.usageIf(ClusterSettingsValidator.nameProblem(user));
             Duration valid = folder.valid();
-            Authority authority = folder.authority(false);
+            CertificateAuthority authority = folder.authority(false);
             try {
-                Authority.Issued made = authority.forUser(user, Instant.now(), valid, Folder.RANDOM);
+                CertificateAuthority.IssuedCertificate made =
+                        authority.forUser(user, Instant.now(), valid, CertificateDirectory.RANDOM);
                 folder.write("user-" + user, made.key(), made.certificate());
             } catch (GeneralSecurityException e) {
                 throw CommandFailure.failed("cannot create a certificate: " + e.getMessage());
@@ -218,7 +220,7 @@ public final class TlsCommand extends CommandGroup {
             common.show(
                     "Certificate",
                     folder.json("user-" + user).put("user", user),
-                    () -> Words.format(
+                    () -> TextFormatting.format(
                             "argosy: --tls-ca %s --tls-certificate %s --tls-key %s%n",
                             folder.certificate(AUTHORITY),
                             folder.certificate("user-" + user),

@@ -1,7 +1,7 @@
 package io.argosy.cli.servers;
 
 import io.argosy.admin.CommandFailure;
-import io.argosy.cli.basics.CommandGroup;
+import io.argosy.cli.basics.ParentCommand;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Unmatched;
 
@@ -11,7 +11,7 @@ import picocli.CommandLine.Unmatched;
         description = "Runs fault-injection tests on a temporary cluster, and checks the delivery guarantees.",
         subcommands = ChaosCommand.Run.class,
         footer = "argosy chaos run")
-public final class ChaosCommand extends CommandGroup {
+public final class ChaosCommand extends ParentCommand {
 
     /** A placeholder that lists {@code argosy chaos run} in the help. The launcher script runs the real command. */
     @Command(

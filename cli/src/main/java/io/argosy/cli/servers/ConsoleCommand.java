@@ -1,13 +1,13 @@
 package io.argosy.cli.servers;
 
-import io.argosy.admin.ClusterAccess;
+import io.argosy.admin.ClusterConnectionConfig;
 import io.argosy.admin.CommandFailure;
-import io.argosy.admin.Credential;
-import io.argosy.cli.basics.StopHook;
-import io.argosy.cli.connection.OnCluster;
-import io.argosy.console.Backend;
-import io.argosy.console.Console;
-import io.argosy.server.ops.HttpServers;
+import io.argosy.admin.UserCredential;
+import io.argosy.cli.basics.RemovableShutdownHook;
+import io.argosy.cli.connection.ClusterClientCommand;
+import io.argosy.console.ConsoleBackend;
+import io.argosy.console.WebConsoleServer;
+import io.argosy.server.ops.HttpServerFactory;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.security.SecureRandom;
@@ -26,7 +26,7 @@ import picocli.CommandLine.Option;
                     + " their own permissions."
         },
         footer = "argosy console --port 8090")
-public final class ConsoleCommand extends OnCluster implements Runnable {
+public final class ConsoleCommand extends ClusterClientCommand implements Runnable {
 
     static final int PORT_DEFAULT = 8084;
     private static final String LOOPBACK = "127.0.0.1";
@@ -48,12 +48,12 @@ public final class ConsoleCommand extends OnCluster implements Runnable {
                 common.secretFile().isEmpty(),
                 "the console needs the cluster secret: pass --secret-file or set ARGOSY_SECRET_FILE");
         CountDownLatch stopped = new CountDownLatch(1);
-        Console console = start(host, port, common.access());
-        StopHook hook = new StopHook(() -> {
+        WebConsoleServer console = start(host, port, common.access());
+        RemovableShutdownHook hook = new RemovableShutdownHook(() -> {
             console.close();
             stopped.countDown();
         });
-        common.say("The console is at " + console.address(host.equals("0.0.0.0") ? LOOPBACK : host));
+        common.note("The console is at " + console.address(host.equals("0.0.0.0") ? LOOPBACK : host));
         try {
             stopped.await();
         } catch (InterruptedException e) {
@@ -63,13 +63,13 @@ public final class ConsoleCommand extends OnCluster implements Runnable {
         }
     }
 
-    static Console start(String host, int port, ClusterAccess access) {
+    static WebConsoleServer start(String host, int port, ClusterConnectionConfig access) {
 
         try {
-            return Console.start(
-                    HttpServers.bind(new InetSocketAddress(host, port), "console"),
-                    Backend.of(access.unattended()),
-                    (name, secret) -> Backend.of(access.unattended().as(new Credential(name, secret))),
+            return WebConsoleServer.start(
+                    HttpServerFactory.bind(new InetSocketAddress(host, port), "console"),
+                    ConsoleBackend.of(access.unattended()),
+                    (name, secret) -> ConsoleBackend.of(access.unattended().as(new UserCredential(name, secret))),
                     InstantSource.system(),
                     new SecureRandom());
         } catch (IOException | IllegalArgumentException e) {

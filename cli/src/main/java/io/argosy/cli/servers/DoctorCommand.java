@@ -1,17 +1,17 @@
 package io.argosy.cli.servers;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.argosy.admin.CliExitCodes;
 import io.argosy.admin.CommandFailure;
-import io.argosy.admin.ExitCodes;
-import io.argosy.admin.format.Fields;
-import io.argosy.admin.format.Json;
-import io.argosy.admin.format.Look;
-import io.argosy.admin.format.Words;
+import io.argosy.admin.format.ColumnLayout;
+import io.argosy.admin.format.JsonDocuments;
+import io.argosy.admin.format.OutputFields;
+import io.argosy.admin.format.TextFormatting;
 import io.argosy.broker.BrokerDoctor;
-import io.argosy.cli.connection.MainOptions;
+import io.argosy.cli.connection.RootCommandOptions;
 import io.argosy.cli.output.OfflineCommand;
-import io.argosy.cli.output.Table;
-import io.argosy.server.doctor.Finding;
+import io.argosy.cli.output.TerminalTable;
+import io.argosy.server.doctor.SystemCheckResult;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
@@ -35,13 +35,13 @@ import picocli.CommandLine.Option;
         footer = "argosy doctor --config broker.yaml")
 public final class DoctorCommand extends OfflineCommand implements Callable<Integer> {
 
-    private static final Fields<Finding> CHECKS = new Fields<Finding>()
-            .both("CHECK", "check", Finding::check)
+    private static final OutputFields<SystemCheckResult> CHECKS = new OutputFields<SystemCheckResult>()
+            .both("CHECK", "check", SystemCheckResult::check)
             .both("RESULT", "result", finding -> finding.verdict().name().toLowerCase(Locale.ROOT))
-            .both("IS", "found", Finding::found, Look.PLAIN.broken())
-            .both("SHOULD BE", "wanted", Finding::wanted, Look.PLAIN.broken())
-            .said("why", Finding::why)
-            .said("fix", Finding::fix);
+            .both("IS", "found", SystemCheckResult::found, ColumnLayout.PLAIN.wrapped())
+            .both("SHOULD BE", "wanted", SystemCheckResult::wanted, ColumnLayout.PLAIN.wrapped())
+            .jsonIfSet("why", SystemCheckResult::why)
+            .jsonIfSet("fix", SystemCheckResult::fix);
 
     @Option(names = "--config", paramLabel = "FILE", description = "Configuration file of the broker")
     private @Nullable Path config;
@@ -56,21 +56,21 @@ public final class DoctorCommand extends OfflineCommand implements Callable<Inte
     @Override
     public Integer call() {
         CommandFailure.usageIf(!Files.isDirectory(root), "--root must be a directory, but " + root + " is not");
-        List<Finding> findings = new BrokerDoctor(
-                        root, MainOptions.surroundingsOf(common.command()).environment())
+        List<SystemCheckResult> findings = new BrokerDoctor(
+                        root, RootCommandOptions.environmentOf(common.command()).environment())
                 .examine(Optional.ofNullable(config));
-        boolean healthy = findings.stream().noneMatch(Finding::isProblem);
-        ObjectNode body = Json.object().put("healthy", healthy);
+        boolean healthy = findings.stream().noneMatch(SystemCheckResult::isProblem);
+        ObjectNode body = JsonDocuments.object().put("healthy", healthy);
         body.set("checks", CHECKS.array(findings));
-        common.show("Doctor", body, () -> Table.of(CHECKS, findings) + steps(findings));
-        return healthy ? ExitCodes.OK : ExitCodes.PARTIAL;
+        common.show("Doctor", body, () -> TerminalTable.of(CHECKS, findings) + steps(findings));
+        return healthy ? CliExitCodes.OK : CliExitCodes.PARTIAL;
     }
 
     /** Lists the suggested fixes, each on its own line so that it can be copied. */
-    private static String steps(List<Finding> findings) {
-        List<Finding> open = findings.stream()
-                .filter(Finding::hasFix)
-                .sorted(Comparator.comparing(Finding::verdict))
+    private static String steps(List<SystemCheckResult> findings) {
+        List<SystemCheckResult> open = findings.stream()
+                .filter(SystemCheckResult::hasFix)
+                .sorted(Comparator.comparing(SystemCheckResult::verdict))
                 .toList();
         StringBuilder text = new StringBuilder(System.lineSeparator());
         open.forEach(finding -> text.append(String.format(
@@ -80,7 +80,9 @@ public final class DoctorCommand extends OfflineCommand implements Callable<Inte
             text.append(String.format(
                     "sysctl settings last only until a reboot: also add them to /etc/sysctl.d/argosy.conf.%n"));
         }
-        long problems = open.stream().filter(Finding::isProblem).count();
-        return text + (problems == 0 ? "no problem" : Words.count(problems, "problem")) + System.lineSeparator();
+        long problems = open.stream().filter(SystemCheckResult::isProblem).count();
+        return text
+                + (problems == 0 ? "no problem" : TextFormatting.count(problems, "problem"))
+                + System.lineSeparator();
     }
 }

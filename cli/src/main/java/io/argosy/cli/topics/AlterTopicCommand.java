@@ -1,7 +1,7 @@
 package io.argosy.cli.topics;
 
 import io.argosy.admin.change.AlterTopic;
-import io.argosy.admin.change.Change;
+import io.argosy.admin.change.ClusterChange;
 import io.argosy.cli.connection.ChangeCommand;
 import io.argosy.proto.v1.AlterTopicRequest;
 import io.argosy.proto.v1.TopicPermission;
@@ -51,24 +51,24 @@ final class AlterTopicCommand extends ChangeCommand {
     @Option(
             names = "--type",
             paramLabel = "TYPE",
-            converter = TopicKinds.TypeConverter.class,
-            completionCandidates = TopicKinds.Types.class,
+            converter = TopicOptionConverters.TypeConverter.class,
+            completionCandidates = TopicOptionConverters.TypeCompletions.class,
             description = "Topic type: normal, or fifo for ordered delivery within each message group")
     private TopicType type = TopicType.TOPIC_TYPE_UNSPECIFIED;
 
     @Option(
             names = "--permission",
             paramLabel = "PERMISSION",
-            converter = TopicKinds.PermissionConverter.class,
-            completionCandidates = TopicKinds.Permissions.class,
+            converter = TopicOptionConverters.PermissionConverter.class,
+            completionCandidates = TopicOptionConverters.PermissionCompletions.class,
             description = "What clients may do with the topic: read-write, read, write or none")
     private TopicPermission permission = TopicPermission.TOPIC_PERMISSION_UNSPECIFIED;
 
     @Mixin
-    private final WhenFullOption whenFull = new WhenFullOption();
+    private final FullLogPolicyOption whenFull = new FullLogPolicyOption();
 
     @Override
-    protected Change change() {
+    protected ClusterChange change() {
         var settings = AlterTopicRequest.newBuilder()
                 .setWhenFull(whenFull.wanted())
                 .setType(type)

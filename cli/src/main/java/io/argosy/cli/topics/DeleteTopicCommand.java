@@ -2,15 +2,15 @@ package io.argosy.cli.topics;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.argosy.admin.AdminClient;
+import io.argosy.admin.BrokerGroupFanOut;
+import io.argosy.admin.BrokerGroupFanOut.GroupResult;
 import io.argosy.admin.CommandFailure;
-import io.argosy.admin.EachBrokerGroup;
-import io.argosy.admin.EachBrokerGroup.Part;
 import io.argosy.admin.format.Durations;
-import io.argosy.admin.format.Json;
-import io.argosy.admin.format.Words;
-import io.argosy.admin.query.Deleted;
-import io.argosy.cli.basics.Confirmation;
-import io.argosy.cli.connection.OnEachGroup;
+import io.argosy.admin.format.JsonDocuments;
+import io.argosy.admin.format.TextFormatting;
+import io.argosy.admin.query.DeletedResource;
+import io.argosy.cli.basics.ConfirmationOption;
+import io.argosy.cli.connection.MultiBrokerGroupCommand;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.internal.admin.BrokerGroupAdmin;
 import io.argosy.proto.v1.DeleteTopicRequest;
@@ -37,7 +37,7 @@ import picocli.CommandLine.Parameters;
             "'argosy topic undelete' can restore the topic for 24 hours."
         },
         footer = "argosy topic delete orders --yes")
-final class DeleteTopicCommand extends OnEachGroup {
+final class DeleteTopicCommand extends MultiBrokerGroupCommand {
 
     /** If the newest message is younger than this, a producer is assumed to be still sending. */
     private static final long SENDING_MILLIS = 60_000;
@@ -63,39 +63,39 @@ final class DeleteTopicCommand extends OnEachGroup {
     private boolean ofDeleted;
 
     @Mixin
-    private final Confirmation confirmation = new Confirmation();
+    private final ConfirmationOption confirmation = new ConfirmationOption();
 
     @Override
-    protected void checkWords() {
+    protected void validateArgs() {
         CommandFailure.usageIf(
                 ofDeleted && name.isEmpty(), "the name is empty; specify the name of the deleted topic to purge");
         confirmation.require(
                 common.cluster(),
                 () -> ofDeleted
                         ? "this permanently purges every deleted topic named " + name + ", so that none can be restored"
-                        : common.isOperator() ? whatGoes() : "this deletes all messages of topic " + name);
+                        : common.isOperator() ? describeLoss() : "this deletes all messages of topic " + name);
     }
 
     @Override
-    protected void run(AdminClient admin, EachBrokerGroup each) {
+    protected void run(AdminClient admin, BrokerGroupFanOut each) {
         if (ofDeleted) {
-            endDeleted(admin, each);
+            purge(admin, each);
             return;
         }
-        List<Part<DescribeTopicResponse>> places = places(admin, each, where -> describe(admin, where));
+        List<GroupResult<DescribeTopicResponse>> places = places(admin, each, where -> describe(admin, where));
         DeleteTopicRequest request = DeleteTopicRequest.newBuilder()
                 .setName(name)
                 .setForGood(forGood)
                 .build();
-        List<Part<DeleteTopicResponse>> answers =
-                each.send(admin, places.stream().map(Part::group).toList(), stub -> stub.deleteTopic(request));
-        List<Group> done = answers.stream().map(Part::group).toList();
-        List<Part<DescribeTopicResponse>> deleted =
+        List<GroupResult<DeleteTopicResponse>> answers =
+                each.send(admin, places.stream().map(GroupResult::group).toList(), stub -> stub.deleteTopic(request));
+        List<Group> done = answers.stream().map(GroupResult::group).toList();
+        List<GroupResult<DescribeTopicResponse>> deleted =
                 places.stream().filter(place -> done.contains(place.group())).toList();
-        DescribeTopicResponse before = together(deleted);
-        ObjectNode body = Json.object()
+        DescribeTopicResponse before = merge(deleted);
+        ObjectNode body = JsonDocuments.object()
                 .put("name", name)
-                .put("brokerGroup", EachBrokerGroup.names(deleted))
+                .put("brokerGroup", BrokerGroupFanOut.names(deleted))
                 .put("messages", BrokerGroupAdmin.messages(before))
                 .put("waitingMessages", before.getWaitingMessages())
                 .put("openTransactions", before.getOpenTransactions());
@@ -104,25 +104,25 @@ final class DeleteTopicCommand extends OnEachGroup {
                 .min()
                 .orElse(0);
         if (untilMillis != 0) {
-            body.put("until", Deleted.time(untilMillis).toString());
+            body.put("until", DeletedResource.time(untilMillis).toString());
         }
-        common.tell(
+        common.showText(
                 "TopicDeleted",
                 body,
                 "deleted topic " + name + " and its " + contents(before)
-                        + Deleted.Kind.TOPIC.wayBack(name, untilMillis));
+                        + DeletedResource.Kind.TOPIC.restoreHint(name, untilMillis));
         if (untilMillis != 0 && isFifo(before)) {
-            common.say("warning: " + FIFO_WARNING);
+            common.note("warning: " + FIFO_WARNING);
         }
     }
 
-    private void endDeleted(AdminClient admin, EachBrokerGroup each) {
-        List<Deleted> all = Deleted.Kind.TOPIC.find(admin, each, name);
+    private void purge(AdminClient admin, BrokerGroupFanOut each) {
+        List<DeletedResource> all = DeletedResource.Kind.TOPIC.find(admin, each, name);
         each.requireAll("so nothing was deleted");
-        CommandFailure.refusedIf(
+        CommandFailure.rejectIf(
                 all.isEmpty(),
                 "there is no deleted topic " + name + "; 'argosy topic list --deleted' lists the deleted topics");
-        for (Deleted deleted : all) {
+        for (DeletedResource deleted : all) {
             PurgeTopicRequest request = PurgeTopicRequest.newBuilder()
                     .setName(name)
                     .setId(deleted.info().getId())
@@ -131,30 +131,30 @@ final class DeleteTopicCommand extends OnEachGroup {
         }
         long messages =
                 all.stream().mapToLong(deleted -> deleted.info().getMessages()).sum();
-        common.tell(
+        common.showText(
                 "DeletedTopicGone",
-                Json.object().put("name", name).put("messages", messages),
-                "permanently purged deleted topic " + name + ": " + Words.count(messages, "message"));
+                JsonDocuments.object().put("name", name).put("messages", messages),
+                "permanently purged deleted topic " + name + ": " + TextFormatting.count(messages, "message"));
     }
 
     /**
      * Describes the topic in every broker group. All must respond, because deletions are not synchronized between
      * broker groups.
      */
-    private static List<Part<DescribeTopicResponse>> places(
-            AdminClient admin, EachBrokerGroup each, Function<Group, DescribeTopicResponse> describe) {
+    private static List<GroupResult<DescribeTopicResponse>> places(
+            AdminClient admin, BrokerGroupFanOut each, Function<Group, DescribeTopicResponse> describe) {
         List<Group> groups = each.groups(admin);
-        List<Part<DescribeTopicResponse>> places =
-                groups.size() == 1 ? each.look(admin, groups, describe) : each.ask(admin, groups, describe);
+        List<GroupResult<DescribeTopicResponse>> places =
+                groups.size() == 1 ? each.query(admin, groups, describe) : each.ask(admin, groups, describe);
         each.requireAll("so nothing was deleted");
         return places;
     }
 
     /** Merges the topic descriptions of several broker groups into one. */
-    private static DescribeTopicResponse together(List<Part<DescribeTopicResponse>> places) {
+    private static DescribeTopicResponse merge(List<GroupResult<DescribeTopicResponse>> places) {
         DescribeTopicResponse.Builder all = DescribeTopicResponse.newBuilder();
         Set<String> readers = new TreeSet<>();
-        for (Part<DescribeTopicResponse> place : places) {
+        for (GroupResult<DescribeTopicResponse> place : places) {
             DescribeTopicResponse one = place.answer();
             readers.addAll(one.getConsumerGroupsList());
             all.setTopic(one.getTopic())
@@ -164,7 +164,7 @@ final class DeleteTopicCommand extends OnEachGroup {
                     .setMoreWaiting(all.getMoreWaiting() || one.getMoreWaiting());
         }
         places.stream()
-                .map(Part::answer)
+                .map(GroupResult::answer)
                 .filter(DescribeTopicResponse::hasNewestMessageAgeMillis)
                 .mapToLong(DescribeTopicResponse::getNewestMessageAgeMillis)
                 .min()
@@ -180,21 +180,21 @@ final class DeleteTopicCommand extends OnEachGroup {
      */
     private DescribeTopicResponse describe(AdminClient admin, Group where) {
         return CommandFailure.unless(
-                        e -> e.isRefused() && e.code().isEmpty(),
+                        e -> e.isRejected() && e.code().isEmpty(),
                         () -> admin.at(where).describeTopic(name, true))
                 .orElse(DescribeTopicResponse.getDefaultInstance());
     }
 
     /** Describes what would be deleted, for the confirmation prompt. Fails first if the deletion is impossible. */
-    private String whatGoes() {
+    private String describeLoss() {
         try (AdminClient admin = common.admin()) {
-            EachBrokerGroup each = brokerGroup.each(common::say);
-            return whatGoes(
-                    together(places(admin, each, where -> admin.at(where).describeTopic(name, true))), forGood);
+            BrokerGroupFanOut each = brokerGroup.each(common::note);
+            return describeLoss(
+                    merge(places(admin, each, where -> admin.at(where).describeTopic(name, true))), forGood);
         }
     }
 
-    static String whatGoes(DescribeTopicResponse topic, boolean forGood) {
+    static String describeLoss(DescribeTopicResponse topic, boolean forGood) {
         StringBuilder text =
                 new StringBuilder("this deletes topic " + topic.getTopic().getName() + " and its " + contents(topic));
         if (forGood) {
@@ -231,12 +231,12 @@ final class DeleteTopicCommand extends OnEachGroup {
     /** Summarizes the topic's contents, such as "3 messages, 20 delayed messages and 1 open transaction". */
     private static String contents(DescribeTopicResponse topic) {
         List<String> parts = new ArrayList<>();
-        parts.add(Words.count(BrokerGroupAdmin.messages(topic), "message"));
+        parts.add(TextFormatting.count(BrokerGroupAdmin.messages(topic), "message"));
         if (topic.getWaitingMessages() > 0) {
-            parts.add(Words.count(topic.getWaitingMessages(), "delayed message"));
+            parts.add(TextFormatting.count(topic.getWaitingMessages(), "delayed message"));
         }
         if (topic.getOpenTransactions() > 0) {
-            parts.add(Words.count(topic.getOpenTransactions(), "open transaction"));
+            parts.add(TextFormatting.count(topic.getOpenTransactions(), "open transaction"));
         }
         if (topic.getMoreWaiting()) {
             parts.add("possibly more pending messages");

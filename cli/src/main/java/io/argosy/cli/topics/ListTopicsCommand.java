@@ -1,13 +1,13 @@
 package io.argosy.cli.topics;
 
 import io.argosy.admin.AdminClient;
+import io.argosy.admin.BrokerGroupFanOut;
 import io.argosy.admin.CommandFailure;
-import io.argosy.admin.EachBrokerGroup;
-import io.argosy.admin.query.Deleted;
-import io.argosy.admin.query.ListDeleted;
+import io.argosy.admin.query.DeletedResource;
+import io.argosy.admin.query.ListDeletedResources;
+import io.argosy.admin.query.ListResult;
 import io.argosy.admin.query.ListTopics;
-import io.argosy.admin.query.Listing;
-import io.argosy.cli.connection.OnEachGroup;
+import io.argosy.cli.connection.MultiBrokerGroupCommand;
 import io.argosy.client.internal.admin.BrokerGroupAdmin.ListedTopic;
 import io.argosy.proto.v1.TopicFigures;
 import java.util.Comparator;
@@ -24,10 +24,10 @@ import picocli.CommandLine.Option;
             "Exits with code 5 if a broker group could not be queried."
         },
         footer = {"argosy topic list", "argosy topic list --deleted"})
-public final class ListTopicsCommand extends OnEachGroup {
+public final class ListTopicsCommand extends MultiBrokerGroupCommand {
 
     /** The values of {@code --sort}. */
-    enum Order {
+    enum SortOrder {
         /** Sorts by the number of messages ever written, largest first. */
         written,
         /** Sorts by the number of stored messages, largest first. */
@@ -55,7 +55,7 @@ public final class ListTopicsCommand extends OnEachGroup {
             paramLabel = "ORDER",
             description =
                     "Sort order: ${COMPLETION-CANDIDATES}. Numbers are sorted largest first (default: by broker group)")
-    private @Nullable Order order;
+    private @Nullable SortOrder order;
 
     @Option(
             names = "--deleted",
@@ -63,21 +63,21 @@ public final class ListTopicsCommand extends OnEachGroup {
     private boolean deleted;
 
     @Override
-    protected void checkWords() {
+    protected void validateArgs() {
         CommandFailure.usageIf(deleted && order != null, "--deleted cannot be combined with --sort");
     }
 
     @Override
-    protected void run(AdminClient admin, EachBrokerGroup each) {
+    protected void run(AdminClient admin, BrokerGroupFanOut each) {
         if (deleted) {
-            common.output().list(new ListDeleted(Deleted.Kind.TOPIC).run(admin, each));
+            common.output().list(new ListDeletedResources(DeletedResource.Kind.TOPIC).run(admin, each));
             return;
         }
-        Listing<ListTopics.Row> topics = new ListTopics().run(admin, each);
+        ListResult<ListTopics.Row> topics = new ListTopics().run(admin, each);
         if (order != null) {
             topics.items().sort(Comparator.comparing(ListTopics.Row::topic, order.comparator()));
         }
         common.output().list(topics);
-        common.sayIfUserSeesNone(topics.items());
+        common.noteIfEmptyForUser(topics.items());
     }
 }

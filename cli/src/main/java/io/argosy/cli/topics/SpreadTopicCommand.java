@@ -1,15 +1,15 @@
 package io.argosy.cli.topics;
 
 import io.argosy.admin.AdminClient;
+import io.argosy.admin.BrokerGroupFanOut;
+import io.argosy.admin.BrokerGroupFanOut.GroupResult;
 import io.argosy.admin.CommandFailure;
-import io.argosy.admin.EachBrokerGroup;
-import io.argosy.admin.EachBrokerGroup.Part;
 import io.argosy.admin.change.CreateTopic;
-import io.argosy.admin.change.NewTopic;
+import io.argosy.admin.change.NewTopicRouting;
 import io.argosy.admin.query.ListTopics;
 import io.argosy.admin.query.ListTopics.Row;
-import io.argosy.admin.query.TopicPlaces;
-import io.argosy.cli.connection.OnEachGroup;
+import io.argosy.admin.query.TopicByBrokerGroup;
+import io.argosy.cli.connection.MultiBrokerGroupCommand;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.internal.admin.BrokerGroups;
 import io.argosy.proto.v1.TopicInfo;
@@ -36,7 +36,7 @@ import picocli.CommandLine.Parameters;
                     + " part. In that case, run the command again."
         },
         footer = {"argosy topic spread orders", "argosy topic spread --all"})
-final class SpreadTopicCommand extends OnEachGroup {
+final class SpreadTopicCommand extends MultiBrokerGroupCommand {
     @Parameters(arity = "0..1", paramLabel = "TOPIC", description = "Name of the topic")
     private String name = "";
 
@@ -53,37 +53,37 @@ final class SpreadTopicCommand extends OnEachGroup {
     private @Nullable Integer queues;
 
     @Override
-    protected void checkWords() {
+    protected void validateArgs() {
         CommandFailure.usageIf(all != name.isEmpty(), "specify either a topic or --all");
         CommandFailure.usageIf(queues != null && queues < 1, "--queues must be 1 or more");
     }
 
     @Override
-    protected void run(AdminClient admin, EachBrokerGroup each) {
+    protected void run(AdminClient admin, BrokerGroupFanOut each) {
         List<String> wanted = each.groups(admin).stream().map(Group::name).toList();
-        List<Part<List<TopicInfo>>> lists = each.look(
+        List<GroupResult<List<TopicInfo>>> lists = each.query(
                 admin,
                 admin.groups(),
                 where -> all
                         ? admin.at(where).topics()
                         : CreateTopic.find(admin, where, name).stream().toList());
-        Map<String, List<Part<TopicInfo>>> topics = new TreeMap<>();
+        Map<String, List<GroupResult<TopicInfo>>> topics = new TreeMap<>();
         lists.forEach(list -> list.answer()
                 .forEach(topic -> topics.computeIfAbsent(topic.getName(), first -> new ArrayList<>())
-                        .add(new Part<>(list.group(), topic))));
+                        .add(new GroupResult<>(list.group(), topic))));
         if (!all && topics.isEmpty()) {
             each.requireAll("no other broker group has topic " + name);
             throw CommandFailure.missing("there is no topic " + name + "; 'argosy topic list' lists the topics");
         }
         List<Group> targets = BrokerGroups.staying(lists.stream()
-                .map(Part::group)
+                .map(GroupResult::group)
                 .filter(group -> wanted.contains(group.name()))
                 .toList());
         List<Row> rows = new ArrayList<>();
-        for (List<Part<TopicInfo>> parts : topics.values()) {
-            List<Part<TopicInfo>> added = spread(admin, each, new TopicPlaces(parts), targets);
+        for (List<GroupResult<TopicInfo>> parts : topics.values()) {
+            List<GroupResult<TopicInfo>> added = spread(admin, each, new TopicByBrokerGroup(parts), targets);
             if (!all) {
-                added.forEach(place -> NewTopic.awaitRoute(
+                added.forEach(place -> NewTopicRouting.awaitRoute(
                         common.access(),
                         name,
                         place.group().name(),
@@ -91,14 +91,14 @@ final class SpreadTopicCommand extends OnEachGroup {
             }
             if (!all || !added.isEmpty()) {
                 parts.addAll(added);
-                rows.addAll(new TopicPlaces(parts).rows());
+                rows.addAll(new TopicByBrokerGroup(parts).rows());
             }
         }
         common.output().list("Topic", rows, ListTopics.FIELDS);
     }
 
-    private List<Part<TopicInfo>> spread(
-            AdminClient admin, EachBrokerGroup each, TopicPlaces topic, List<Group> targets) {
+    private List<GroupResult<TopicInfo>> spread(
+            AdminClient admin, BrokerGroupFanOut each, TopicByBrokerGroup topic, List<Group> targets) {
         List<Group> without = targets.stream()
                 .filter(group -> !topic.groups().contains(group))
                 .toList();
@@ -106,14 +106,14 @@ final class SpreadTopicCommand extends OnEachGroup {
             return List.of();
         }
         TopicInfo settings = topic.newest();
-        if (all && Spreading.problem(settings).isPresent()) {
+        if (all && TopicExpander.problem(settings).isPresent()) {
             if (settings.getType() == TopicType.TOPIC_TYPE_FIFO) {
-                common.say("note: topic " + settings.getName() + " was not spread, because it is a FIFO topic");
+                common.note("note: topic " + settings.getName() + " was not spread, because it is a FIFO topic");
             }
             return List.of();
         }
         try {
-            return Spreading.spread(
+            return TopicExpander.spread(
                     admin,
                     each,
                     settings.getName(),
@@ -121,10 +121,10 @@ final class SpreadTopicCommand extends OnEachGroup {
                     without,
                     queues == null ? OptionalInt.empty() : OptionalInt.of(queues));
         } catch (CommandFailure e) {
-            if (!all || !e.isRefused()) {
+            if (!all || !e.isRejected()) {
                 throw e;
             }
-            each.leaveOut("topic " + settings.getName(), e);
+            each.skip("topic " + settings.getName(), e);
             return List.of();
         }
     }

@@ -1,16 +1,16 @@
 package io.argosy.cli.topics;
 
 import io.argosy.admin.AdminClient;
-import io.argosy.admin.EachBrokerGroup;
-import io.argosy.admin.change.Change;
+import io.argosy.admin.BrokerGroupFanOut;
+import io.argosy.admin.change.ClusterChange;
 import io.argosy.admin.change.CreateTopic;
 import io.argosy.admin.query.DescribeTopic;
 import io.argosy.admin.query.ListTopics;
 import io.argosy.broker.state.topic.TopicLimits;
-import io.argosy.cli.basics.CommandGroup;
+import io.argosy.cli.basics.ParentCommand;
 import io.argosy.cli.connection.ChangeCommand;
-import io.argosy.cli.connection.OnEachGroup;
-import io.argosy.cli.output.Table;
+import io.argosy.cli.connection.MultiBrokerGroupCommand;
+import io.argosy.cli.output.TerminalTable;
 import io.argosy.proto.v1.TopicType;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -33,7 +33,7 @@ import picocli.CommandLine.Parameters;
             SpreadTopicCommand.class
         },
         footer = {"argosy topic create orders --queues 8", "argosy topic list"})
-public final class TopicCommand extends CommandGroup {
+public final class TopicCommand extends ParentCommand {
 
     /** {@code argosy topic create}: creates a topic in one or more broker groups. */
     @Command(
@@ -71,13 +71,13 @@ public final class TopicCommand extends CommandGroup {
         private @Nullable Duration retention;
 
         @Mixin
-        private final WhenFullOption whenFull = new WhenFullOption();
+        private final FullLogPolicyOption whenFull = new FullLogPolicyOption();
 
         @Option(
                 names = "--type",
                 paramLabel = "TYPE",
-                converter = TopicKinds.TypeConverter.class,
-                completionCandidates = TopicKinds.Types.class,
+                converter = TopicOptionConverters.TypeConverter.class,
+                completionCandidates = TopicOptionConverters.TypeCompletions.class,
                 description = "Topic type: normal (default), or fifo for ordered delivery within each message group")
         private TopicType type = TopicType.TOPIC_TYPE_UNSPECIFIED;
 
@@ -87,7 +87,7 @@ public final class TopicCommand extends CommandGroup {
         private boolean ifNotExists;
 
         @Override
-        protected Change change() {
+        protected ClusterChange change() {
             return new CreateTopic(name, queues, groups, retention, whenFull.wanted(), type, ifNotExists);
         }
     }
@@ -100,18 +100,18 @@ public final class TopicCommand extends CommandGroup {
                 "Exits with code 5 if a broker group could not be queried."
             },
             footer = "argosy topic describe orders")
-    static final class Describe extends OnEachGroup {
+    static final class Describe extends MultiBrokerGroupCommand {
         @Parameters(paramLabel = "TOPIC", description = "Name of the topic")
         private String name = "";
 
         @Override
-        protected void run(AdminClient admin, EachBrokerGroup each) {
+        protected void run(AdminClient admin, BrokerGroupFanOut each) {
             var found = new DescribeTopic(name).run(admin, each);
             common.show(
                     found,
-                    () -> Table.of(ListTopics.FIELDS, found.topic().rows())
+                    () -> TerminalTable.of(ListTopics.FIELDS, found.topic().rows())
                             + System.lineSeparator()
-                            + Table.of(DescribeTopic.QUEUES, found.queues()));
+                            + TerminalTable.of(DescribeTopic.QUEUES, found.queues()));
         }
     }
 }

@@ -1,7 +1,7 @@
 package io.argosy.cli.topics;
 
-import io.argosy.admin.query.Deleted;
-import io.argosy.cli.connection.Undelete;
+import io.argosy.admin.query.DeletedResource;
+import io.argosy.cli.connection.AbstractUndeleteCommand;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
@@ -14,13 +14,13 @@ import picocli.CommandLine.Parameters;
             "--replace is rejected while pull consumers or RocketMQ remoting consumers of the topic are connected."
         },
         footer = {"argosy topic undelete orders", "argosy topic undelete orders --as orders-restored"})
-final class UndeleteTopicCommand extends Undelete {
+final class UndeleteTopicCommand extends AbstractUndeleteCommand {
 
     @Parameters(paramLabel = "TOPIC", description = "Name of the deleted topic")
     private String name = "";
 
     UndeleteTopicCommand() {
-        super(Deleted.Kind.TOPIC);
+        super(DeletedResource.Kind.TOPIC);
     }
 
     @Override

@@ -1,24 +1,24 @@
 package io.argosy.cli.users;
 
 import io.argosy.admin.AdminClient;
-import io.argosy.admin.AdminClient.Said;
+import io.argosy.admin.AdminClient.ReplicaResult;
+import io.argosy.admin.CliExitCodes;
 import io.argosy.admin.CommandFailure;
-import io.argosy.admin.ExitCodes;
-import io.argosy.admin.format.Fields;
-import io.argosy.admin.format.Look;
-import io.argosy.cli.basics.CommandGroup;
-import io.argosy.cli.connection.CommonOptions;
-import io.argosy.cli.connection.OnCluster;
-import io.argosy.cli.output.Table;
+import io.argosy.admin.format.ColumnLayout;
+import io.argosy.admin.format.OutputFields;
+import io.argosy.cli.basics.ParentCommand;
+import io.argosy.cli.connection.ClusterClientCommand;
+import io.argosy.cli.connection.ClusterConnectionOptions;
+import io.argosy.cli.output.TerminalTable;
 import io.argosy.proto.v1.ClusterSettings;
 import io.argosy.proto.v1.Grant;
 import io.argosy.proto.v1.ListMissingRightsRequest;
 import io.argosy.proto.v1.ListMissingRightsResponse;
 import io.argosy.proto.v1.MissingRight;
+import io.argosy.wire.access.AccessPermission;
+import io.argosy.wire.access.AccessPermission.Action;
 import io.argosy.wire.access.AccessTable;
-import io.argosy.wire.access.Identity;
-import io.argosy.wire.access.Right;
-import io.argosy.wire.access.Right.Action;
+import io.argosy.wire.access.AuthenticationResult;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Collection;
@@ -45,17 +45,17 @@ import picocli.CommandLine.Parameters;
                     + " access on'. The describe and manage permissions are always enforced."
         },
         subcommands = {
-            AclCommand.Add.class,
+            AclCommand.GrantPermission.class,
             AclCommand.Revoke.class,
             AclCommand.ListAll.class,
-            AclCommand.Test.class,
-            AclCommand.Missing.class
+            AclCommand.CheckPermission.class,
+            AclCommand.ListMissing.class
         },
         footer = {"argosy acl grant shop publish topic:orders", "argosy acl list"})
-public final class AclCommand extends CommandGroup {
+public final class AclCommand extends ParentCommand {
 
     /** The arguments that identify a permission: user, action and resource. */
-    static final class Which {
+    static final class PermissionArguments {
 
         @Parameters(index = "0", paramLabel = "USER", description = "Name of the user, or '*' for all users")
         private String user = "";
@@ -70,9 +70,9 @@ public final class AclCommand extends CommandGroup {
                         "Resource: topic:NAME, group:NAME or cluster. A trailing * matches all names with that prefix")
         private String resource = "";
 
-        Right right() {
+        AccessPermission right() {
             try {
-                return Right.parse(action, resource);
+                return AccessPermission.parse(action, resource);
             } catch (IllegalArgumentException e) {
                 throw CommandFailure.usage(String.valueOf(e.getMessage()));
             }
@@ -81,12 +81,12 @@ public final class AclCommand extends CommandGroup {
         Grant grant() {
             return Grant.newBuilder()
                     .setUser(user)
-                    .setAction(action.told())
+                    .setAction(action.proto())
                     .setResource(right().resourceText())
                     .build();
         }
 
-        private void print(CommonOptions common, boolean granted) {
+        private void print(ClusterConnectionOptions common, boolean granted) {
             common.show(
                     "Right",
                     FIELDS.json(grant()).put("granted", granted),
@@ -94,7 +94,7 @@ public final class AclCommand extends CommandGroup {
         }
     }
 
-    static final Fields<Grant> FIELDS = new Fields<Grant>()
+    static final OutputFields<Grant> FIELDS = new OutputFields<Grant>()
             .both("USER", "user", Grant::getUser)
             .both("ACTION", "action", grant -> action(grant.getAction()))
             .both("RESOURCE", "resource", Grant::getResource);
@@ -120,9 +120,9 @@ public final class AclCommand extends CommandGroup {
                 "argosy acl grant shop publish topic:orders",
                 "argosy acl grant billing subscribe 'group:billing-*'"
             })
-    static final class Add extends OnCluster implements Runnable {
+    static final class GrantPermission extends ClusterClientCommand implements Runnable {
         @Mixin
-        private final Which which = new Which();
+        private final PermissionArguments which = new PermissionArguments();
 
         @Option(
                 names = "--yes",
@@ -132,13 +132,13 @@ public final class AclCommand extends CommandGroup {
         @Override
         public void run() {
             Grant grant = which.grant();
-            SharedSettings.change(common, editing -> {
+            ClusterSettingsEditor.change(common, editing -> {
                 if (!editing.settings.getGrantsList().contains(grant)) {
                     editing.settings.addGrants(grant);
                 }
             });
             if (!yes && which.user.equals(AccessTable.EVERYONE) && which.action == Action.MANAGE) {
-                common.say("warning: every user can now " + which.right()
+                common.note("warning: every user can now " + which.right()
                         + ", so any user can change or delete resources that others need. Undo this with 'argosy acl"
                         + " revoke', and grant the permission to specific users instead");
             }
@@ -152,17 +152,17 @@ public final class AclCommand extends CommandGroup {
             description = "Revokes a permission. Write the permission exactly as it was granted. Connected clients"
                     + " lose the permission immediately.",
             footer = "argosy acl revoke shop publish topic:orders")
-    static final class Revoke extends OnCluster implements Runnable {
+    static final class Revoke extends ClusterClientCommand implements Runnable {
         @Mixin
-        private final Which which = new Which();
+        private final PermissionArguments which = new PermissionArguments();
 
         @Override
         public void run() {
             Grant grant = which.grant();
-            SharedSettings.change(common, editing -> {
+            ClusterSettingsEditor.change(common, editing -> {
                 int at = editing.settings.getGrantsList().indexOf(grant);
                 if (at < 0) {
-                    throw CommandFailure.refused("this permission was not granted; 'argosy acl list " + which.user
+                    throw CommandFailure.rejected("this permission was not granted; 'argosy acl list " + which.user
                             + "' lists the granted permissions");
                 }
                 editing.settings.removeGrants(at);
@@ -181,7 +181,7 @@ public final class AclCommand extends CommandGroup {
 
     /** {@code argosy acl list}: lists the granted permissions. */
     @Command(name = "list", description = "Lists the granted permissions.", footer = "argosy acl list shop")
-    static final class ListAll extends OnCluster implements Runnable {
+    static final class ListAll extends ClusterClientCommand implements Runnable {
         @Parameters(
                 paramLabel = "USER",
                 arity = "0..1",
@@ -190,7 +190,7 @@ public final class AclCommand extends CommandGroup {
 
         @Override
         public void run() {
-            ClusterSettings settings = SharedSettings.read(common);
+            ClusterSettings settings = ClusterSettingsEditor.read(common);
             if (user != null) {
                 requireUser(settings, user);
             }
@@ -211,26 +211,26 @@ public final class AclCommand extends CommandGroup {
                 "Exits with code 4 if the action is not allowed."
             },
             footer = "argosy acl test shop publish topic:orders")
-    static final class Test extends OnCluster implements Callable<Integer> {
+    static final class CheckPermission extends ClusterClientCommand implements Callable<Integer> {
         @Mixin
-        private final Which which = new Which();
+        private final PermissionArguments which = new PermissionArguments();
 
         @Override
         public Integer call() {
-            Right right = which.right();
+            AccessPermission right = which.right();
             CommandFailure.usageIf(
                     right.prefix(),
                     "specify one topic or consumer group, without *: this command checks a single resource,"
                             + " not a prefix");
-            ClusterSettings settings = SharedSettings.read(common);
+            ClusterSettings settings = ClusterSettingsEditor.read(common);
             requireUser(settings, which.user);
-            Optional<String> why = AccessTable.ofRights(settings).why(which.user, right);
+            Optional<String> why = AccessTable.ofPermissions(settings).explainGrant(which.user, right);
             common.show(
                     "RightTest",
                     FIELDS.json(which.grant()).put("allowed", why.isPresent()).put("by", why.orElse("")),
                     () -> (why.isPresent() ? "yes: " + why.get() : "no: " + which.user + " may not " + right)
                             + System.lineSeparator());
-            return why.isPresent() ? ExitCodes.OK : ExitCodes.REFUSED;
+            return why.isPresent() ? CliExitCodes.OK : CliExitCodes.REFUSED;
         }
     }
 
@@ -244,7 +244,7 @@ public final class AclCommand extends CommandGroup {
                         + " 'argosy cluster access'."
             },
             footer = "argosy acl missing")
-    static final class Missing extends OnCluster implements Runnable {
+    static final class ListMissing extends ClusterClientCommand implements Runnable {
         @Option(
                 names = "--forget",
                 description =
@@ -253,26 +253,26 @@ public final class AclCommand extends CommandGroup {
 
         @Override
         public void run() {
-            Counted counted;
+            MissingPermissions counted;
             ClusterSettings settings;
             try (AdminClient admin = common.admin()) {
                 counted = missing(admin, common, forget);
-                settings = new SharedSettings(admin, common).read();
+                settings = new ClusterSettingsEditor(admin, common).read();
             }
             if (counted.incomplete) {
-                common.say("warning: the list is incomplete, because clients lacked more permissions than the"
+                common.note("warning: the list is incomplete, because clients lacked more permissions than the"
                         + " replicas can track. Grant the listed permissions, then "
                         + (forget ? "run this command again" : "reset the list with 'argosy acl missing --forget'"));
             }
             if (forget) {
-                common.say("the list has been reset");
+                common.note("the list has been reset");
             }
             List<MissingRight> missing = counted.rights;
             if (common.output().isTable()) {
-                common.say("counted since "
+                common.note("counted since "
                         + Instant.ofEpochMilli(counted.sinceMillis).truncatedTo(ChronoUnit.SECONDS));
             }
-            OwnNamespaces own = new OwnNamespaces(settings);
+            UserNamespaceIndex own = new UserNamespaceIndex(settings);
             Set<String> commands = new LinkedHashSet<>();
             Set<String> crossing = new LinkedHashSet<>();
             missing.forEach(right -> command(right).ifPresent((own.has(right) ? commands : crossing)::add));
@@ -283,7 +283,7 @@ public final class AclCommand extends CommandGroup {
                     .list(
                             "MissingRight",
                             items,
-                            () -> Table.of(FIELDS, missing) + block(commands) + commented(crossing));
+                            () -> TerminalTable.of(FIELDS, missing) + block(commands) + commented(crossing));
         }
 
         private static String block(Collection<String> lines) {
@@ -301,25 +301,25 @@ public final class AclCommand extends CommandGroup {
                     : block(lines.map(line -> "# " + line).toList());
         }
 
-        private static final Fields<MissingRight> FIELDS = new Fields<MissingRight>()
+        private static final OutputFields<MissingRight> FIELDS = new OutputFields<MissingRight>()
                 .json("user", MissingRight::getUser)
                 .column("USER", right -> right.getUser().isEmpty() ? "-" : right.getUser())
                 .both(
                         "NOTE",
                         "problem",
                         MissingRight::getProblem,
-                        Look.SPARSE.at(5).leftOut(2).broken())
+                        ColumnLayout.SPARSE.at(5).leftOut(2).wrapped())
                 .both(
                         "CLIENT",
                         "client",
                         MissingRight::getClient,
-                        Look.PLAIN.at(4).leftOut(1).broken())
+                        ColumnLayout.PLAIN.at(4).leftOut(1).wrapped())
                 .json("address", MissingRight::getAddress)
                 .both("ACTION", "action", right -> action(right.getAction()))
                 .both("RESOURCE", "resource", MissingRight::getResource)
-                .both("TIMES", "times", MissingRight::getTimes, Look.PLAIN.leftOut(3))
+                .both("TIMES", "times", MissingRight::getTimes, ColumnLayout.PLAIN.leftOut(3))
                 .json("last", right -> Instant.ofEpochMilli(right.getLastMillis()))
-                .json("command", Missing::command);
+                .json("command", ListMissing::command);
 
         /**
          * Returns the command that grants the missing permission, or empty if the client was not authenticated as a
@@ -340,11 +340,11 @@ public final class AclCommand extends CommandGroup {
      * @param sinceMillis the time since which every responding replica has been tracking
      * @param incomplete whether a replica's list has overflowed
      */
-    record Counted(List<MissingRight> rights, boolean whole, long sinceMillis, boolean incomplete) {}
+    record MissingPermissions(List<MissingRight> rights, boolean whole, long sinceMillis, boolean incomplete) {}
 
     /** Returns whether the client used an access key that belongs to no user. */
     static boolean isOfUnknownKey(MissingRight right) {
-        return new Identity(right.getUser(), right.getProblem()).isUnknownKey();
+        return new AuthenticationResult(right.getUser(), right.getProblem()).isUnknownKey();
     }
 
     /**
@@ -352,11 +352,11 @@ public final class AclCommand extends CommandGroup {
      *
      * @param forget whether the replicas clear their lists afterwards
      */
-    static Counted missing(AdminClient admin, CommonOptions common, boolean forget) {
+    static MissingPermissions missing(AdminClient admin, ClusterConnectionOptions common, boolean forget) {
         ListMissingRightsRequest request =
                 ListMissingRightsRequest.newBuilder().setForget(forget).build();
-        List<Said<ListMissingRightsResponse>> said = new SharedSettings(admin, common)
-                .everywhere(group -> admin.askEach(group.replicas(), stub -> stub.listMissingRights(request)));
+        List<ReplicaResult<ListMissingRightsResponse>> said = new ClusterSettingsEditor(admin, common)
+                .queryAll(group -> admin.askEach(group.replicas(), stub -> stub.listMissingRights(request)));
         List<ListMissingRightsResponse> answers =
                 said.stream().flatMap(each -> each.answer().stream()).toList();
         if (answers.isEmpty()) {
@@ -369,9 +369,9 @@ public final class AclCommand extends CommandGroup {
                     .orElseThrow();
         }
         said.forEach(each -> each.failure()
-                .ifPresent(why -> common.say("warning: the clients of replica "
+                .ifPresent(why -> common.note("warning: the clients of replica "
                         + each.replica().clientAddress() + " are not included: " + why.getMessage())));
-        return new Counted(
+        return new MissingPermissions(
                 answers.stream()
                         .flatMap(answer -> answer.getRightsList().stream())
                         .toList(),

@@ -1,13 +1,13 @@
 package io.argosy.cli.users;
 
 import io.argosy.admin.AdminClient;
+import io.argosy.admin.BrokerGroupFanOut;
 import io.argosy.admin.CommandFailure;
-import io.argosy.admin.EachBrokerGroup;
-import io.argosy.admin.format.Fields;
-import io.argosy.admin.format.Look;
-import io.argosy.admin.format.PastTime;
-import io.argosy.cli.basics.CommandGroup;
-import io.argosy.cli.connection.OnEachGroup;
+import io.argosy.admin.format.ColumnLayout;
+import io.argosy.admin.format.OutputFields;
+import io.argosy.admin.format.TimeArgumentParser;
+import io.argosy.cli.basics.ParentCommand;
+import io.argosy.cli.connection.MultiBrokerGroupCommand;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.ChangeNote;
@@ -31,7 +31,7 @@ import picocli.CommandLine.Option;
         description = "Shows the audit log.",
         subcommands = AuditCommand.ListAll.class,
         footer = "argosy audit list")
-public final class AuditCommand extends CommandGroup {
+public final class AuditCommand extends ParentCommand {
 
     /** {@code argosy audit list}: lists audit events, newest first. */
     @Command(
@@ -43,7 +43,7 @@ public final class AuditCommand extends CommandGroup {
                 "Exits with code 5 if a broker group could not be queried."
             },
             footer = {"argosy audit list --since 24h", "argosy audit list --kind logins"})
-    static final class ListAll extends OnEachGroup {
+    static final class ListAll extends MultiBrokerGroupCommand {
 
         /** The maximum number of events per response. */
         private static final int PAGE = 1000;
@@ -51,7 +51,7 @@ public final class AuditCommand extends CommandGroup {
         @Option(
                 names = "--since",
                 paramLabel = "TIME",
-                description = "List only events since this time: " + PastTime.EXAMPLES)
+                description = "List only events since this time: " + TimeArgumentParser.EXAMPLES)
         private String since = "";
 
         @Option(
@@ -71,10 +71,10 @@ public final class AuditCommand extends CommandGroup {
                     "'logins' lists requests that failed to authenticate because of a wrong secret or"
                             + " timestamp. 'all' lists every event"
                 })
-        private Kind kind = Kind.CHANGES;
+        private EventCategory kind = EventCategory.CHANGES;
 
         /** The event categories that {@code --kind} accepts. */
-        enum Kind {
+        enum EventCategory {
             CHANGES,
             RIGHTS,
             READS,
@@ -99,7 +99,7 @@ public final class AuditCommand extends CommandGroup {
 
         private long sinceMillis;
 
-        private record Row(NotedChange change, String brokerGroup) {
+        private record EventRow(NotedChange change, String brokerGroup) {
 
             ChangeNote note() {
                 return change.getNote();
@@ -118,7 +118,7 @@ public final class AuditCommand extends CommandGroup {
             }
         }
 
-        private static final Fields<Row> FIELDS = new Fields<Row>()
+        private static final OutputFields<EventRow> FIELDS = new OutputFields<EventRow>()
                 .json("name", row -> row.brokerGroup + "/" + row.change.getNumber())
                 .both(
                         "WHEN",
@@ -127,16 +127,16 @@ public final class AuditCommand extends CommandGroup {
                 .both(
                         "BROKER GROUP",
                         "brokerGroup",
-                        Row::brokerGroup,
-                        Look.PLAIN.at(6).leftOut(1))
+                        EventRow::brokerGroup,
+                        ColumnLayout.PLAIN.at(6).leftOut(1))
                 .json("user", row -> row.by().getUser())
                 .column(
                         "WHO",
                         row -> row.isWithSecret()
                                 ? "(cluster secret)"
                                 : row.by().getUser().isEmpty() ? "-" : row.by().getUser())
-                .json("clusterSecret", Row::isWithSecret)
-                .both("FROM", "address", row -> row.by().getAddress(), Look.PLAIN.leftOut(2))
+                .json("clusterSecret", EventRow::isWithSecret)
+                .both("FROM", "address", row -> row.by().getAddress(), ColumnLayout.PLAIN.leftOut(2))
                 .json("changeKind", row -> word(row.note().getKind()))
                 .json("action", row -> row.note().getAction())
                 .json("resource", row -> row.note().getResource())
@@ -147,29 +147,29 @@ public final class AuditCommand extends CommandGroup {
                         "DETAILS",
                         "details",
                         row -> row.note().getDetails(),
-                        Look.SPARSE.leftOut(3).broken())
+                        ColumnLayout.SPARSE.leftOut(3).wrapped())
                 .json("outcome", row -> outcome(row.change))
                 .column(
                         "OUTCOME",
                         row -> outcome(row.change) + (row.why().isEmpty() ? "" : ": " + row.why()),
-                        Look.PLAIN.broken())
-                .said("why", Row::why);
+                        ColumnLayout.PLAIN.wrapped())
+                .jsonIfSet("why", EventRow::why);
 
         @Override
-        protected void checkWords() {
+        protected void validateArgs() {
             CommandFailure.usageIf(count < 1, "invalid -n " + count + ": the count must be at least 1");
             sinceMillis = since.isEmpty()
                     ? 0
-                    : PastTime.of(since)
+                    : TimeArgumentParser.of(since)
                             .orElseThrow(() -> CommandFailure.usage(
-                                    "--since '" + since + "' is not a valid time; use " + PastTime.EXAMPLES))
+                                    "--since '" + since + "' is not a valid time; use " + TimeArgumentParser.EXAMPLES))
                             .toEpochMilli();
         }
 
         @Override
-        protected void run(AdminClient admin, EachBrokerGroup each) {
-            List<Row> rows = each.list(admin, where -> changes(admin, where), Row::new);
-            rows.sort(Comparator.comparingLong((Row row) -> row.change.getAtMillis())
+        protected void run(AdminClient admin, BrokerGroupFanOut each) {
+            List<EventRow> rows = each.list(admin, where -> changes(admin, where), EventRow::new);
+            rows.sort(Comparator.comparingLong((EventRow row) -> row.change.getAtMillis())
                     .thenComparingLong(row -> row.change.getNumber())
                     .reversed());
             common.output().list("Change", rows.subList(0, Math.min(count, rows.size())), FIELDS);

@@ -1,10 +1,10 @@
 package io.argosy.cli.users;
 
 import io.argosy.admin.AdminClient;
-import io.argosy.admin.EachBrokerGroup;
+import io.argosy.admin.BrokerGroupFanOut;
 import io.argosy.admin.query.ListClients;
-import io.argosy.cli.basics.CommandGroup;
-import io.argosy.cli.connection.OnEachGroup;
+import io.argosy.cli.basics.ParentCommand;
+import io.argosy.cli.connection.MultiBrokerGroupCommand;
 import io.argosy.proto.v1.ClientInfo;
 import java.util.List;
 import picocli.CommandLine.Command;
@@ -16,10 +16,10 @@ import picocli.CommandLine.Option;
         description = "Shows the producers and consumers that use the cluster.",
         subcommands = ClientCommand.ListAll.class,
         footer = "argosy client list")
-public final class ClientCommand extends CommandGroup {
+public final class ClientCommand extends ParentCommand {
 
     /** Returns the clients that are connected to any of the selected broker groups. */
-    static List<ClientInfo> connected(AdminClient admin, EachBrokerGroup each) {
+    static List<ClientInfo> connected(AdminClient admin, BrokerGroupFanOut each) {
         return each.ask(admin, each.groups(admin), group -> admin.at(group).connectedClients("")).stream()
                 .flatMap(part -> part.answer().stream())
                 .toList();
@@ -34,7 +34,7 @@ public final class ClientCommand extends CommandGroup {
                 "Exits with code 5 if a broker group could not be queried."
             },
             footer = "argosy client list --group billing")
-    static final class ListAll extends OnEachGroup {
+    static final class ListAll extends MultiBrokerGroupCommand {
         @Option(
                 names = {"-g", "--group"},
                 paramLabel = "GROUP",
@@ -42,7 +42,7 @@ public final class ClientCommand extends CommandGroup {
         private String group = "";
 
         @Override
-        protected void run(AdminClient admin, EachBrokerGroup each) {
+        protected void run(AdminClient admin, BrokerGroupFanOut each) {
             common.output().list(new ListClients(group).run(admin, each));
         }
     }

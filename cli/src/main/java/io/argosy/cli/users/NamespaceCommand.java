@@ -2,14 +2,14 @@ package io.argosy.cli.users;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.argosy.admin.AdminClient;
+import io.argosy.admin.BrokerGroupFanOut;
 import io.argosy.admin.CommandFailure;
-import io.argosy.admin.EachBrokerGroup;
-import io.argosy.admin.format.ControlCharacters;
-import io.argosy.admin.format.Fields;
-import io.argosy.admin.format.Json;
-import io.argosy.cli.basics.CommandGroup;
-import io.argosy.cli.connection.CommonOptions;
-import io.argosy.cli.connection.OnCluster;
+import io.argosy.admin.format.ControlCharEscaper;
+import io.argosy.admin.format.JsonDocuments;
+import io.argosy.admin.format.OutputFields;
+import io.argosy.cli.basics.ParentCommand;
+import io.argosy.cli.connection.ClusterClientCommand;
+import io.argosy.cli.connection.ClusterConnectionOptions;
 import io.argosy.proto.v1.ClientInfo;
 import io.argosy.proto.v1.ClusterSettings;
 import io.argosy.wire.name.Namespaces;
@@ -36,13 +36,13 @@ import picocli.CommandLine.Parameters;
         },
         subcommands = {NamespaceCommand.Create.class, NamespaceCommand.ListAll.class, NamespaceCommand.Delete.class},
         footer = "argosy namespace list")
-public final class NamespaceCommand extends CommandGroup {
+public final class NamespaceCommand extends ParentCommand {
 
     /** The maximum number of clients named in an error message. */
     private static final int NAMED_MAX = 5;
 
     /** The arguments shared by {@code namespace create} and {@code namespace delete}. */
-    static final class Which {
+    static final class NamespaceArguments {
 
         @Parameters(paramLabel = "NAMESPACE", description = "Name of the namespace, as configured in its clients")
         private String name = "";
@@ -59,17 +59,20 @@ public final class NamespaceCommand extends CommandGroup {
          * @param renamed selects the namespace's clients whose topic and group names would resolve differently
          */
         private void requireNoClients(
-                AdminClient admin, CommonOptions common, SharedSettings shared, Predicate<ClientInfo> renamed) {
+                AdminClient admin,
+                ClusterConnectionOptions common,
+                ClusterSettingsEditor shared,
+                Predicate<ClientInfo> renamed) {
             if (yes) {
                 return;
             }
             shared.requireAll();
-            List<String> connected = ClientCommand.connected(admin, new EachBrokerGroup(common::say)).stream()
+            List<String> connected = ClientCommand.connected(admin, new BrokerGroupFanOut(common::note)).stream()
                     .filter(client -> client.getNamespace().equals(name) && renamed.test(client))
-                    .map(Which::describe)
+                    .map(NamespaceArguments::describe)
                     .sorted()
                     .toList();
-            CommandFailure.refusedIf(
+            CommandFailure.rejectIf(
                     !connected.isEmpty(),
                     "clients of namespace '" + name + "' are connected: "
                             + connected.stream().limit(NAMED_MAX).collect(Collectors.joining(", "))
@@ -81,7 +84,7 @@ public final class NamespaceCommand extends CommandGroup {
         }
 
         private static String describe(ClientInfo client) {
-            return ControlCharacters.shown(client.getClientId())
+            return ControlCharEscaper.shown(client.getClientId())
                     + (client.getGroup().isEmpty() ? "" : " (consumer group " + client.getGroup() + ")");
         }
     }
@@ -95,16 +98,16 @@ public final class NamespaceCommand extends CommandGroup {
                         + " requires --yes while clients of the namespace are connected."
             },
             footer = "argosy namespace create staging")
-    static final class Create extends OnCluster implements Runnable {
+    static final class Create extends ClusterClientCommand implements Runnable {
 
         @Mixin
-        private final Which which = new Which();
+        private final NamespaceArguments which = new NamespaceArguments();
 
         @Override
         public void run() {
             CommandFailure.usageIf(Namespaces.nameProblem(which.name));
             try (AdminClient admin = common.admin()) {
-                SharedSettings shared = new SharedSettings(admin, common);
+                ClusterSettingsEditor shared = new ClusterSettingsEditor(admin, common);
                 if (!shared.read().getNamespacesList().contains(which.name)) {
                     which.requireNoClients(admin, common, shared, client -> !hasFullNames(client));
                 }
@@ -114,7 +117,7 @@ public final class NamespaceCommand extends CommandGroup {
                     }
                 });
             }
-            common.tell(
+            common.showText(
                     "Namespace",
                     json(which.name, true),
                     "clients of namespace " + which.name + " have their own topics and consumer groups: " + which.name
@@ -140,14 +143,14 @@ public final class NamespaceCommand extends CommandGroup {
 
     private record Row(String name, boolean separate, long clients) {}
 
-    private static final Fields<Row> FIELDS = new Fields<Row>()
+    private static final OutputFields<Row> FIELDS = new OutputFields<Row>()
             .both("NAMESPACE", "name", Row::name)
             .json("separate", Row::separate)
             .column("NAMES", row -> row.separate ? row.name + "%NAME" : "shared")
             .both("CLIENTS", "clients", Row::clients);
 
     private static ObjectNode json(String name, boolean separate) {
-        return Json.object().put("name", name).put("separate", separate);
+        return JsonDocuments.object().put("name", name).put("separate", separate);
     }
 
     /** {@code argosy namespace list}: lists the isolated namespaces and the namespaces of connected clients. */
@@ -155,15 +158,15 @@ public final class NamespaceCommand extends CommandGroup {
             name = "list",
             description = "Lists the isolated namespaces, and any other namespaces that connected clients use.",
             footer = "argosy namespace list")
-    static final class ListAll extends OnCluster implements Runnable {
+    static final class ListAll extends ClusterClientCommand implements Runnable {
 
         @Override
         public void run() {
             ClusterSettings settings;
             Map<String, Long> clients;
             try (AdminClient admin = common.admin()) {
-                settings = new SharedSettings(admin, common).read();
-                clients = ClientCommand.connected(admin, new EachBrokerGroup(common::say)).stream()
+                settings = new ClusterSettingsEditor(admin, common).read();
+                clients = ClientCommand.connected(admin, new BrokerGroupFanOut(common::note)).stream()
                         .map(ClientInfo::getNamespace)
                         .filter(name -> !name.isEmpty())
                         .collect(Collectors.groupingBy(name -> name, Collectors.counting()));
@@ -188,17 +191,17 @@ public final class NamespaceCommand extends CommandGroup {
                         + " command requires --yes while clients of the namespace are connected."
             },
             footer = "argosy namespace delete staging")
-    static final class Delete extends OnCluster implements Runnable {
+    static final class Delete extends ClusterClientCommand implements Runnable {
 
         @Mixin
-        private final Which which = new Which();
+        private final NamespaceArguments which = new NamespaceArguments();
 
         @Override
         public void run() {
             try (AdminClient admin = common.admin()) {
-                SharedSettings shared = new SharedSettings(admin, common);
+                ClusterSettingsEditor shared = new ClusterSettingsEditor(admin, common);
                 if (!shared.read().getNamespacesList().contains(which.name)) {
-                    throw CommandFailure.refused("nothing to delete: there is no isolated namespace named '"
+                    throw CommandFailure.rejected("nothing to delete: there is no isolated namespace named '"
                             + which.name + "'. Run 'argosy namespace list' to see the isolated namespaces");
                 }
                 which.requireNoClients(admin, common, shared, client -> true);
@@ -209,7 +212,7 @@ public final class NamespaceCommand extends CommandGroup {
                     editing.settings.clearNamespaces().addAllNamespaces(left);
                 });
             }
-            common.tell(
+            common.showText(
                     "Namespace",
                     json(which.name, false),
                     "clients of namespace " + which.name + " share topics and consumer groups with all others");

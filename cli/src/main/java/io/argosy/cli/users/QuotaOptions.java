@@ -20,7 +20,7 @@ final class QuotaOptions {
     private final Map<Quota, Long> limits = new EnumMap<>(Quota.class);
 
     /** Parses a positive quota, or {@code none} as 0. */
-    private static final class Limit implements ITypeConverter<Long> {
+    private static final class QuotaConverter implements ITypeConverter<Long> {
 
         @Override
         public Long convert(String text) {
@@ -43,7 +43,7 @@ final class QuotaOptions {
     @Option(
             names = "--bytes-in",
             paramLabel = "N|none",
-            converter = Limit.class,
+            converter = QuotaConverter.class,
             description = "Maximum bytes per second that the user's clients may send to each broker group")
     void bytesIn(long limit) {
         limits.put(Quota.BYTES_IN, limit);
@@ -52,7 +52,7 @@ final class QuotaOptions {
     @Option(
             names = "--messages-in",
             paramLabel = "N|none",
-            converter = Limit.class,
+            converter = QuotaConverter.class,
             description = "Maximum messages per second that the user's clients may send to each broker group")
     void messagesIn(long limit) {
         limits.put(Quota.MESSAGES_IN, limit);
@@ -61,7 +61,7 @@ final class QuotaOptions {
     @Option(
             names = "--bytes-out",
             paramLabel = "N|none",
-            converter = Limit.class,
+            converter = QuotaConverter.class,
             description = "Maximum bytes per second that the user's clients may receive from each broker group")
     void bytesOut(long limit) {
         limits.put(Quota.BYTES_OUT, limit);
@@ -70,7 +70,7 @@ final class QuotaOptions {
     @Option(
             names = "--messages-out",
             paramLabel = "N|none",
-            converter = Limit.class,
+            converter = QuotaConverter.class,
             description = "Maximum messages per second that the user's clients may receive from each broker group")
     void messagesOut(long limit) {
         limits.put(Quota.MESSAGES_OUT, limit);
@@ -79,7 +79,7 @@ final class QuotaOptions {
     @Option(
             names = "--connections",
             paramLabel = "N|none",
-            converter = Limit.class,
+            converter = QuotaConverter.class,
             description = "Maximum connections from the user's clients to each broker")
     void connections(long limit) {
         limits.put(Quota.CONNECTIONS, limit);
@@ -88,7 +88,7 @@ final class QuotaOptions {
     @Option(
             names = "--topics",
             paramLabel = "N|none",
-            converter = Limit.class,
+            converter = QuotaConverter.class,
             description = "Maximum number of topics for the user in each broker group. Every topic that the user may"
                     + " publish to or manage counts")
     void topics(long limit) {
@@ -98,7 +98,7 @@ final class QuotaOptions {
     @Option(
             names = "--groups",
             paramLabel = "N|none",
-            converter = Limit.class,
+            converter = QuotaConverter.class,
             description = "Maximum number of consumer groups for the user in each broker group. Every consumer group"
                     + " that the user may subscribe to or manage counts")
     void groups(long limit) {

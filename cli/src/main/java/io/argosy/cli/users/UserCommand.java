@@ -2,24 +2,24 @@ package io.argosy.cli.users;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.argosy.admin.AdminClient;
+import io.argosy.admin.BrokerGroupFanOut;
 import io.argosy.admin.CommandFailure;
-import io.argosy.admin.EachBrokerGroup;
-import io.argosy.admin.FileProblem;
+import io.argosy.admin.FileErrorText;
+import io.argosy.admin.format.ColumnLayout;
 import io.argosy.admin.format.Durations;
-import io.argosy.admin.format.Fields;
-import io.argosy.admin.format.Json;
-import io.argosy.admin.format.Look;
-import io.argosy.admin.format.PastTime;
-import io.argosy.cli.basics.CommandGroup;
-import io.argosy.cli.basics.Confirmation;
-import io.argosy.cli.connection.CommonOptions;
-import io.argosy.cli.connection.OnCluster;
+import io.argosy.admin.format.JsonDocuments;
+import io.argosy.admin.format.OutputFields;
+import io.argosy.admin.format.TimeArgumentParser;
+import io.argosy.cli.basics.ConfirmationOption;
+import io.argosy.cli.basics.ParentCommand;
+import io.argosy.cli.connection.ClusterClientCommand;
+import io.argosy.cli.connection.ClusterConnectionOptions;
 import io.argosy.proto.v1.AccessMode;
 import io.argosy.proto.v1.ClusterSettings;
 import io.argosy.proto.v1.User;
-import io.argosy.wire.access.SettingsRules;
+import io.argosy.wire.access.ClusterSettingsValidator;
 import io.argosy.wire.access.UserSecretFile;
-import io.argosy.wire.name.Addresses;
+import io.argosy.wire.name.HostPortFormat;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -54,12 +54,12 @@ import picocli.CommandLine.Parameters;
             UserCommand.Create.class,
             UserCommand.ListAll.class,
             UserCommand.Alter.class,
-            UserCommand.Secret.class,
+            UserCommand.RotateSecret.class,
             UserCommand.Delete.class,
             WhoAmICommand.class
         },
         footer = {"argosy user create shop", "argosy user list"})
-public final class UserCommand extends CommandGroup {
+public final class UserCommand extends ParentCommand {
 
     /** The number of random bytes in a generated secret. */
     private static final int SECRET_BYTES = 24;
@@ -74,7 +74,7 @@ public final class UserCommand extends CommandGroup {
             "Whether the user's operator permissions also apply to remoting tools such as mqadmin";
 
     /** The {@code --secret-from} option, which supplies a user's secret instead of generating one. */
-    static final class GivenSecret {
+    static final class SecretOption {
 
         @Option(
                 names = "--secret-from",
@@ -84,7 +84,7 @@ public final class UserCommand extends CommandGroup {
         private @Nullable Path file;
 
         /** Returns the secret from the file without trailing whitespace, or a random secret if no file was given. */
-        String get(CommonOptions common) {
+        String get(ClusterConnectionOptions common) {
             if (file == null) {
                 byte[] random = new byte[SECRET_BYTES];
                 new SecureRandom().nextBytes(random);
@@ -94,13 +94,13 @@ public final class UserCommand extends CommandGroup {
                 String secret = UserSecretFile.read(file);
                 CommandFailure.usageIf(secret.isEmpty(), "--secret-from: " + file + " is empty");
                 if (secret.length() < SECRET_CHARACTERS_GOOD) {
-                    common.say("warning: a secret of " + secret.length()
+                    common.note("warning: a secret of " + secret.length()
                             + " characters can be guessed. Generate a stronger secret with 'argosy user secret', then"
                             + " switch the clients to the new secret");
                 }
                 return secret;
             } catch (IOException e) {
-                throw CommandFailure.usage("--secret-from: cannot read " + file + ": " + FileProblem.of(e));
+                throw CommandFailure.usage("--secret-from: cannot read " + file + ": " + FileErrorText.of(e));
             }
         }
 
@@ -114,7 +114,7 @@ public final class UserCommand extends CommandGroup {
             name = "create",
             description = "Creates a user and prints its secret. Save the secret, because it cannot be shown again.",
             footer = {"argosy user create shop", "argosy user create admin --superuser"})
-    static final class Create extends OnCluster implements Runnable {
+    static final class Create extends ClusterClientCommand implements Runnable {
 
         @Parameters(paramLabel = "USER", description = "Name of the user, which clients use as their access key")
         private String name = "";
@@ -130,18 +130,18 @@ public final class UserCommand extends CommandGroup {
         private boolean remotingAdmin = true;
 
         @Mixin
-        private final GivenSecret given = new GivenSecret();
+        private final SecretOption given = new SecretOption();
 
         @Override
         public void run() {
-            CommandFailure.usageIf(SettingsRules.nameProblem(name));
+            CommandFailure.usageIf(ClusterSettingsValidator.nameProblem(name));
             storeSecret(common, name, given, (editing, secret) -> {
                 int at = find(editing.settings.build(), name);
                 if (at >= 0 && editing.hasSealed(editing.settings.getUsers(at))) {
                     return;
                 }
                 if (at >= 0) {
-                    throw CommandFailure.refused("user '" + name
+                    throw CommandFailure.rejected("user '" + name
                             + "' already exists; to give the user a new secret, run 'argosy user secret " + name + "'");
                 }
                 editing.settings.addUsers(User.newBuilder()
@@ -158,10 +158,14 @@ public final class UserCommand extends CommandGroup {
      * the error includes a generated secret, because the change may still take effect.
      */
     private static void storeSecret(
-            CommonOptions common, String name, GivenSecret given, BiConsumer<SharedSettings.Editing, byte[]> edit) {
+            ClusterConnectionOptions common,
+            String name,
+            SecretOption given,
+            BiConsumer<ClusterSettingsEditor.SettingsDraft, byte[]> edit) {
         String secret = given.get(common);
         try {
-            SharedSettings.change(common, editing -> edit.accept(editing, secret.getBytes(StandardCharsets.UTF_8)));
+            ClusterSettingsEditor.change(
+                    common, editing -> edit.accept(editing, secret.getBytes(StandardCharsets.UTF_8)));
         } catch (CommandFailure e) {
             if (given.isGiven() || !e.isOutcomeUnknown()) {
                 throw e;
@@ -172,7 +176,7 @@ public final class UserCommand extends CommandGroup {
                             + secret);
         }
 
-        ObjectNode body = Json.object().put("name", name);
+        ObjectNode body = JsonDocuments.object().put("name", name);
         if (!given.isGiven()) {
             body.put("secret", secret);
         }
@@ -194,7 +198,7 @@ public final class UserCommand extends CommandGroup {
                 "Exits with code 5 if the command could not get the connected clients from a broker group."
             },
             footer = "argosy user list")
-    static final class ListAll extends OnCluster implements Runnable {
+    static final class ListAll extends ClusterClientCommand implements Runnable {
 
         @Override
         public void run() {
@@ -202,13 +206,13 @@ public final class UserCommand extends CommandGroup {
             Map<String, Set<String>> addresses = new HashMap<>();
             Map<String, Long> olderSecrets = new HashMap<>();
             try (AdminClient admin = common.admin()) {
-                settings = new SharedSettings(admin, common).read();
+                settings = new ClusterSettingsEditor(admin, common).read();
                 // An unreachable broker group makes only the address counts incomplete, not the user list.
-                ClientCommand.connected(admin, new EachBrokerGroup(common::say))
+                ClientCommand.connected(admin, new BrokerGroupFanOut(common::note))
                         .forEach(client -> addresses
                                 .computeIfAbsent(client.getUser(), user -> new HashSet<>())
-                                .add(Addresses.host(client.getAddress())));
-                admin.atOnce(admin.groups(), admin::describeAll).stream()
+                                .add(HostPortFormat.host(client.getAddress())));
+                admin.inParallel(admin.groups(), admin::describeAll).stream()
                         .flatMap(said -> said.get().stream())
                         .flatMap(own -> own.getOlderSecretsList().stream())
                         .forEach(used -> olderSecrets.merge(used.getUser(), used.getAgeMillis(), Math::min));
@@ -240,25 +244,25 @@ public final class UserCommand extends CommandGroup {
             }
         }
 
-        private static final Fields<Row> FIELDS = new Fields<Row>()
+        private static final OutputFields<Row> FIELDS = new OutputFields<Row>()
                 .both("USER", "name", row -> row.user.getName())
                 .json(Row::user, STATE)
                 .json("rights", Row::rights)
                 .column("RIGHTS", row -> row.user.getSuperuser() ? "all" : row.rights)
                 .json("oldSecretUsedMillisAgo", Row::older)
-                .column("SECRETS", Row::secrets, Look.PLAIN.leftOut(1))
-                .column("QUOTAS", row -> QuotaOptions.text(row.user), Look.SPARSE.leftOut(2))
+                .column("SECRETS", Row::secrets, ColumnLayout.PLAIN.leftOut(1))
+                .column("QUOTAS", row -> QuotaOptions.text(row.user), ColumnLayout.SPARSE.leftOut(2))
                 .both("ADDRESSES", "addresses", Row::addresses)
                 .json(Row::user, LIMITS)
-                .column("STATE", row -> row.user.getDisabled() ? "disabled" : "", Look.SPARSE);
+                .column("STATE", row -> row.user.getDisabled() ? "disabled" : "", ColumnLayout.SPARSE);
     }
 
-    private static final Fields<User> STATE = new Fields<User>()
+    private static final OutputFields<User> STATE = new OutputFields<User>()
             .json("superuser", User::getSuperuser)
             .json("disabled", User::getDisabled)
             .json("secrets", User::getSecretsCount);
 
-    private static final Fields<User> LIMITS = new Fields<User>()
+    private static final OutputFields<User> LIMITS = new OutputFields<User>()
             .json(
                     "certificatesSince",
                     user -> Optional.of(user.getCertificatesSinceMillis())
@@ -276,7 +280,7 @@ public final class UserCommand extends CommandGroup {
                 "Quotas apply only while access control is on. Set a quota to 'none' to remove it."
             },
             footer = {"argosy user alter shop --messages-in 1000", "argosy user alter shop --certificates-since now"})
-    static final class Alter extends OnCluster implements Runnable {
+    static final class Alter extends ClusterClientCommand implements Runnable {
 
         @Parameters(paramLabel = "USER", description = "Name of the user")
         private String name = "";
@@ -341,9 +345,9 @@ public final class UserCommand extends CommandGroup {
 
         /** Parses a time and truncates it to seconds, the precision of certificate validity. */
         private static Instant seconds(String text) {
-            return (text.equals("now") ? Optional.of(Instant.now()) : PastTime.of(text))
-                    .orElseThrow(() -> CommandFailure.usage(
-                            "--certificates-since '" + text + "' is not a valid time; use now, " + PastTime.EXAMPLES))
+            return (text.equals("now") ? Optional.of(Instant.now()) : TimeArgumentParser.of(text))
+                    .orElseThrow(() -> CommandFailure.usage("--certificates-since '" + text
+                            + "' is not a valid time; use now, " + TimeArgumentParser.EXAMPLES))
                     .truncatedTo(ChronoUnit.SECONDS);
         }
     }
@@ -356,7 +360,7 @@ public final class UserCommand extends CommandGroup {
                 "When all clients use the new secret, run the command again with --end."
             },
             footer = {"argosy user secret shop", "argosy user secret shop --end"})
-    static final class Secret extends OnCluster implements Runnable {
+    static final class RotateSecret extends ClusterClientCommand implements Runnable {
 
         @Parameters(paramLabel = "USER", description = "Name of the user")
         private String name = "";
@@ -365,7 +369,7 @@ public final class UserCommand extends CommandGroup {
         private boolean end;
 
         @Mixin
-        private final GivenSecret given = new GivenSecret();
+        private final SecretOption given = new SecretOption();
 
         @Override
         public void run() {
@@ -384,7 +388,7 @@ public final class UserCommand extends CommandGroup {
                     return;
                 }
                 if (user.getSecretsCount() >= SECRETS_MAX) {
-                    throw CommandFailure.refused("user '" + name
+                    throw CommandFailure.rejected("user '" + name
                             + "' already has two secrets. Switch its clients to the newer secret, then revoke the older"
                             + " secret with 'argosy user secret " + name + " --end'");
                 }
@@ -398,35 +402,38 @@ public final class UserCommand extends CommandGroup {
             name = "delete",
             description = "Deletes a user and its permissions. Its clients are rejected immediately.",
             footer = "argosy user delete shop --yes")
-    static final class Delete extends OnCluster implements Runnable {
+    static final class Delete extends ClusterClientCommand implements Runnable {
 
         @Parameters(paramLabel = "USER", description = "Name of the user")
         private String name = "";
 
         @Mixin
-        private final Confirmation confirmation = new Confirmation();
+        private final ConfirmationOption confirmation = new ConfirmationOption();
 
         @Override
         public void run() {
             confirmation.require(common.cluster(), () -> "this deletes user '" + name + "' and its permissions");
-            SharedSettings.change(common, editing -> {
+            ClusterSettingsEditor.change(common, editing -> {
                 ClusterSettings before = editing.settings.build();
                 editing.settings.removeUsers(at(before, name)).clearGrants();
                 before.getGrantsList().stream()
                         .filter(grant -> !grant.getUser().equals(name))
                         .forEach(editing.settings::addGrants);
             });
-            common.tell("User", Json.object().put("name", name).put("deleted", true), "user " + name + " is deleted");
+            common.showText(
+                    "User",
+                    JsonDocuments.object().put("name", name).put("deleted", true),
+                    "user " + name + " is deleted");
         }
     }
 
-    private static void alter(CommonOptions common, String name, Consumer<User.Builder> change) {
-        ClusterSettings after = SharedSettings.change(
+    private static void alter(ClusterConnectionOptions common, String name, Consumer<User.Builder> change) {
+        ClusterSettings after = ClusterSettingsEditor.change(
                 common, editing -> change.accept(editing.settings.getUsersBuilder(at(editing.settings.build(), name))));
         User user = after.getUsers(at(after, name));
         common.show(
                 "User",
-                LIMITS.into(STATE.into(Json.object().put("name", name), user), user),
+                LIMITS.into(STATE.into(JsonDocuments.object().put("name", name), user), user),
                 () -> "user " + name + " is changed" + System.lineSeparator() + hint(user, after.getAccess()));
     }
 
@@ -446,7 +453,7 @@ public final class UserCommand extends CommandGroup {
     }
 
     static CommandFailure unknown(String name) {
-        return CommandFailure.refused("there is no user '" + name + "'; 'argosy user list' lists the users");
+        return CommandFailure.rejected("there is no user '" + name + "'; 'argosy user list' lists the users");
     }
 
     private static int find(ClusterSettings settings, String name) {

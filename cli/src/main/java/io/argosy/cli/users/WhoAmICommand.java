@@ -1,9 +1,9 @@
 package io.argosy.cli.users;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.argosy.admin.EachBrokerGroup;
+import io.argosy.admin.BrokerGroupFanOut;
 import io.argosy.admin.query.DescribeCaller;
-import io.argosy.cli.connection.OnCluster;
+import io.argosy.cli.connection.ClusterClientCommand;
 import io.argosy.proto.v1.DescribeCallerResponse;
 import picocli.CommandLine.Command;
 
@@ -12,11 +12,11 @@ import picocli.CommandLine.Command;
         name = "whoami",
         description = "Shows which user your commands authenticate as, and the permissions of that user.",
         footer = "argosy user whoami")
-final class WhoAmICommand extends OnCluster implements Runnable {
+final class WhoAmICommand extends ClusterClientCommand implements Runnable {
 
     @Override
     public void run() {
-        DescribeCaller.Result found = common.run(new DescribeCaller(), new EachBrokerGroup(common::say));
+        DescribeCaller.Result found = common.run(new DescribeCaller(), new BrokerGroupFanOut(common::note));
         ObjectNode body = found.json()
                 .set("rights", AclCommand.FIELDS.array(found.caller().getGrantsList()));
         common.show(found.kind(), body, () -> text(found.caller()));

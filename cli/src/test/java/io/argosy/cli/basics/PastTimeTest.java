@@ -2,7 +2,7 @@ package io.argosy.cli.basics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.admin.format.PastTime;
+import io.argosy.admin.format.TimeArgumentParser;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.util.List;
@@ -15,7 +15,7 @@ final class PastTimeTest {
     private static final ZoneId ZONE = ZoneId.of("Europe/Berlin");
 
     private static Instant time(String text) {
-        return PastTime.of(text, NOW, ZONE).orElseThrow();
+        return TimeArgumentParser.of(text, NOW, ZONE).orElseThrow();
     }
 
     @Test
@@ -57,7 +57,7 @@ final class PastTimeTest {
                 "2026-02-30",
                 "2026-01-31T25:00:00",
                 "99999999999999999999h")) {
-            assertThat(PastTime.of(text, NOW, ZONE)).as(text).isEmpty();
+            assertThat(TimeArgumentParser.of(text, NOW, ZONE)).as(text).isEmpty();
         }
     }
 }

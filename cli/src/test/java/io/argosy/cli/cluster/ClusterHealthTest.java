@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.argosy.admin.health.ClusterHealth;
-import io.argosy.admin.health.Leaderless;
-import io.argosy.admin.health.SeenReplica;
+import io.argosy.admin.health.NoLeaderDiagnosis;
+import io.argosy.admin.health.ObservedReplica;
 import io.argosy.client.ClusterDescription;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.ClusterDescription.Refused;
@@ -58,15 +58,15 @@ final class ClusterHealthTest {
         return ByteString.copyFromUtf8("store " + number);
     }
 
-    private static SeenReplica seen(DescribeReplicaResponse.Builder own) {
-        return new SeenReplica(GROUP, replica(own.getReplicaId()), Optional.of(own.build()), "");
+    private static ObservedReplica seen(DescribeReplicaResponse.Builder own) {
+        return new ObservedReplica(GROUP, replica(own.getReplicaId()), Optional.of(own.build()), "");
     }
 
-    private static SeenReplica silent(int id, String problem) {
-        return new SeenReplica(GROUP, replica(id), Optional.empty(), problem);
+    private static ObservedReplica silent(int id, String problem) {
+        return new ObservedReplica(GROUP, replica(id), Optional.empty(), problem);
     }
 
-    private static List<String> problems(SeenReplica... seen) {
+    private static List<String> problems(ObservedReplica... seen) {
         return ClusterHealth.of(new ClusterDescription(List.of(GROUP)), List.of(seen))
                 .problems();
     }
@@ -158,7 +158,7 @@ final class ClusterHealthTest {
                 .contains("expires in 24 hours");
     }
 
-    private static List<String> notes(SeenReplica... seen) {
+    private static List<String> notes(ObservedReplica... seen) {
         return ClusterHealth.of(new ClusterDescription(List.of(GROUP)), List.of(seen))
                 .notes();
     }
@@ -179,8 +179,8 @@ final class ClusterHealthTest {
                 .build();
     }
 
-    private static SeenReplica[] taking(EncryptionInfo first, EncryptionInfo second, EncryptionInfo nameServer) {
-        return new SeenReplica[] {
+    private static ObservedReplica[] taking(EncryptionInfo first, EncryptionInfo second, EncryptionInfo nameServer) {
+        return new ObservedReplica[] {
             seen(answer(1, "LEADER").setEncryption(first).addNameServers(nameServer(nameServer))),
             seen(answer(2, "FOLLOWER").setEncryption(second))
         };
@@ -231,7 +231,7 @@ final class ClusterHealthTest {
 
     @Test
     void changeOfTheSecretUnderWayIsNoted() {
-        SeenReplica[] all = taking(taking("old", "new"), taking("old", "new"), taking("old", "new"));
+        ObservedReplica[] all = taking(taking("old", "new"), taking("old", "new"), taking("old", "new"));
 
         assertThat(problems(all)).isEmpty();
         assertThat(notes(all)).singleElement().asString().startsWith("all servers accept two cluster secrets");
@@ -338,14 +338,15 @@ final class ClusterHealthTest {
 
     @Test
     void aLeaderThatOnlyTheNameServerStillKnowsDoesNotLead() {
-        SeenReplica gone = silent(1, "connection refused");
-        List<SeenReplica> all = List.of(gone, seen(answer(2, "PRE_CANDIDATE").setLeaderId(0)));
+        ObservedReplica gone = silent(1, "connection refused");
+        List<ObservedReplica> all =
+                List.of(gone, seen(answer(2, "PRE_CANDIDATE").setLeaderId(0)));
 
-        assertThat(SeenReplica.leaderId(GROUP, all)).isEmpty();
+        assertThat(ObservedReplica.leaderId(GROUP, all)).isEmpty();
         assertThat(gone.role(all)).isEqualTo("?");
-        assertThat(SeenReplica.leaderId(GROUP, List.of(gone, seen(answer(2, "LEADER")))))
+        assertThat(ObservedReplica.leaderId(GROUP, List.of(gone, seen(answer(2, "LEADER")))))
                 .hasValue(2);
-        assertThat(SeenReplica.leaderId(GROUP, List.of(gone))).hasValue(1);
+        assertThat(ObservedReplica.leaderId(GROUP, List.of(gone))).hasValue(1);
     }
 
     @Test
@@ -355,7 +356,7 @@ final class ClusterHealthTest {
                         .setReplicaId(3)
                         .setSilent(true)
                         .setSilentMillis(52_900));
-        SeenReplica[] all = {seen(leader), seen(answer(2, "FOLLOWER")), silent(3, "connection refused")};
+        ObservedReplica[] all = {seen(leader), seen(answer(2, "FOLLOWER")), silent(3, "connection refused")};
 
         assertThat(problems(all))
                 .containsExactly(
@@ -374,7 +375,7 @@ final class ClusterHealthTest {
     @Test
     void aGroupOfWhichNoReplicaIsHeardIsOneLine() {
         Replica gone = new Replica(1, "127.0.0.1:1", "127.0.0.1:3", false);
-        SeenReplica down = new SeenReplica(GROUP, gone, Optional.empty(), "refused");
+        ObservedReplica down = new ObservedReplica(GROUP, gone, Optional.empty(), "refused");
 
         assertThat(problems(down, down, down)).singleElement().asString().contains("none of its replicas responds");
         assertThat(problems(silent(1, "no route"), silent(2, "no route")))
@@ -486,13 +487,13 @@ final class ClusterHealthTest {
                 .setAddress("127.0.0.1:9")
                 .setState("UNREACHABLE")
                 .build();
-        SeenReplica emptied = seen(DescribeReplicaResponse.newBuilder()
+        ObservedReplica emptied = seen(DescribeReplicaResponse.newBuilder()
                 .setReplicaId(3)
                 .setRole("UNBORN")
                 .setStoreUuid(store(9))
                 .setEncryption(ENCRYPTED)
                 .addNameServers(unreachable));
-        SeenReplica follower = seen(answer(2, "FOLLOWER").addNameServers(unreachable));
+        ObservedReplica follower = seen(answer(2, "FOLLOWER").addNameServers(unreachable));
         ClusterDescription cluster = new ClusterDescription(List.of(GROUP));
 
         assertThat(ClusterHealth.of(cluster, List.of(seen(answer(1, "LEADER")), emptied))
@@ -526,7 +527,7 @@ final class ClusterHealthTest {
                     .build());
         }
 
-        assertThat(Leaderless.problem(answers.get(0), answers))
+        assertThat(NoLeaderDiagnosis.problem(answers.get(0), answers))
                 .isEqualTo(
                         "no leader: 1 of 3 voters respond, 2 needed; 2, 3 lost all data and can no longer vote. Because too"
                                 + " many disks are lost, use 'argosy raft recover' to continue with the surviving replicas");

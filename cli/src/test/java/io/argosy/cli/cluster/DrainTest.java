@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.argosy.admin.ExitCodes;
+import io.argosy.admin.CliExitCodes;
 import io.argosy.cli.Run;
 import io.argosy.cli.TestClusters;
 import io.argosy.client.ArgosyClient;
@@ -55,19 +55,19 @@ final class DrainTest {
 
     @Test
     void aMajorityWithoutItMustHaveCaughtUp() {
-        assertThat(DrainCommand.obstacle(1, group(3))).isEmpty();
-        assertThat(DrainCommand.obstacle(2, group(3, 2))).isEmpty();
-        assertThat(DrainCommand.obstacle(2, group(3, 3))).contains("replica 3 has not caught up");
-        assertThat(DrainCommand.obstacle(1, group(5, 4))).isEmpty();
-        assertThat(DrainCommand.obstacle(1, group(5, 4, 5))).isPresent();
-        assertThat(DrainCommand.obstacle(1, List.of())).isPresent();
+        assertThat(DrainReplicaCommand.obstacle(1, group(3))).isEmpty();
+        assertThat(DrainReplicaCommand.obstacle(2, group(3, 2))).isEmpty();
+        assertThat(DrainReplicaCommand.obstacle(2, group(3, 3))).contains("replica 3 has not caught up");
+        assertThat(DrainReplicaCommand.obstacle(1, group(5, 4))).isEmpty();
+        assertThat(DrainReplicaCommand.obstacle(1, group(5, 4, 5))).isPresent();
+        assertThat(DrainReplicaCommand.obstacle(1, List.of())).isPresent();
     }
 
     @Test
     void aGroupOfOneOrTwoSaysThatAllStops() {
-        assertThatThrownBy(() -> DrainCommand.obstacle(1, group(1)))
+        assertThatThrownBy(() -> DrainReplicaCommand.obstacle(1, group(1)))
                 .hasMessageContaining("only this replica, so it is unavailable");
-        assertThatThrownBy(() -> DrainCommand.obstacle(2, group(2)))
+        assertThatThrownBy(() -> DrainReplicaCommand.obstacle(2, group(2)))
                 .hasMessageContaining("two replicas, so it is unavailable");
     }
 
@@ -152,7 +152,7 @@ final class DrainTest {
 
     private static String refused(DevCluster cluster, String command) {
         Run run = Run.at(cluster, command.split(" ", -1));
-        assertThat(run.code()).as(command + ": " + run.err()).isEqualTo(ExitCodes.REFUSED);
+        assertThat(run.code()).as(command + ": " + run.err()).isEqualTo(CliExitCodes.REFUSED);
         return run.err();
     }
 }

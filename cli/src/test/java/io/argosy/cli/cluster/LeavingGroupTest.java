@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.google.protobuf.ByteString;
-import io.argosy.admin.ExitCodes;
+import io.argosy.admin.CliExitCodes;
 import io.argosy.cli.Run;
 import io.argosy.cli.TestClusters;
 import io.argosy.client.ArgosyClient;
@@ -219,7 +219,7 @@ final class LeavingGroupTest {
 
     private void theGroupGoesForGood() throws Exception {
         Run unconfirmed = run("broker-group remove g1");
-        assertThat(unconfirmed.code()).isEqualTo(ExitCodes.USAGE);
+        assertThat(unconfirmed.code()).isEqualTo(CliExitCodes.USAGE);
         assertThat(unconfirmed.err())
                 .contains("this deletes 5 messages", "g1 still forwards the sends of 1 producer", "stubborn, last")
                 .contains("1 deleted topic that could still be restored: steps with 20 messages");
@@ -336,7 +336,7 @@ final class LeavingGroupTest {
 
     private String refused(String command) {
         Run run = run(command);
-        assertThat(run.code()).as(command + ": " + run.out() + run.err()).isEqualTo(ExitCodes.REFUSED);
+        assertThat(run.code()).as(command + ": " + run.out() + run.err()).isEqualTo(CliExitCodes.REFUSED);
         return run.err();
     }
 }

@@ -4,16 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.argosy.admin.ExitCodes;
+import io.argosy.admin.CliExitCodes;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.CreateTopic;
-import io.argosy.broker.state.command.PublishMulti;
+import io.argosy.broker.state.command.PublishMultiQueue;
 import io.argosy.cli.ArgosyMain;
-import io.argosy.raft.Entry;
 import io.argosy.raft.EntryType;
-import io.argosy.raft.Member;
+import io.argosy.raft.LogEntry;
 import io.argosy.raft.Membership;
 import io.argosy.raft.RaftConfig;
+import io.argosy.raft.RaftMember;
 import io.argosy.raft.ReplicaId;
 import io.argosy.raft.storage.FileSystemDisk;
 import io.argosy.raft.storage.LocalStore;
@@ -63,10 +63,10 @@ final class LogDumpTest {
         for (int queueId : List.of(3, 5)) {
             CompactBatchBuilder builder = new CompactBatchBuilder(new byte[8], "");
             builder.add(ByteBuffer.allocate(1));
-            batches.add(CompactBatch.of(builder.seal(new CompactBatchBuilder.Labels(queueId, 1, 1, 0, 0, 0))
+            batches.add(CompactBatch.of(builder.seal(new CompactBatchBuilder.HeaderFields(queueId, 1, 1, 0, 0, 0))
                     .toByteBuffer()));
         }
-        writeLog(new PublishMulti(1, batches));
+        writeLog(new PublishMultiQueue(1, batches));
 
         assertThat(dump("-o", "jsonl")).isZero();
         assertThat(items()).anySatisfy(item -> {
@@ -85,13 +85,13 @@ final class LogDumpTest {
 
         int code = dump();
 
-        assertThat(code).isEqualTo(ExitCodes.PARTIAL);
+        assertThat(code).isEqualTo(CliExitCodes.PARTIAL);
         assertThat(out.toString()).contains("CORRUPTION");
     }
 
     @Test
     void aFolderWithoutSegmentsIsWrongUsage() {
-        assertThat(dump()).isEqualTo(ExitCodes.USAGE);
+        assertThat(dump()).isEqualTo(CliExitCodes.USAGE);
         assertThat(err.toString()).contains("segment");
     }
 
@@ -104,7 +104,7 @@ final class LogDumpTest {
                 .setErr(new PrintWriter(err, true))
                 .execute("log", "dump", file.toString());
 
-        assertThat(code).isEqualTo(ExitCodes.USAGE);
+        assertThat(code).isEqualTo(CliExitCodes.USAGE);
         assertThat(err.toString()).contains("not a segment file");
     }
 
@@ -121,15 +121,15 @@ final class LogDumpTest {
     }
 
     private Path writeLog(Command command) throws IOException {
-        RaftConfig.Storage storage = new RaftConfig.Storage(RaftConfig.Flush.FSYNC, 1 << 20, 1 << 30);
+        RaftConfig.StorageConfig storage = new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 1 << 20, 1 << 30);
         try (LocalStore store = LocalStore.open(new FileSystemDisk(), folder, storage, UUID::randomUUID)) {
             Membership membership =
-                    new Membership(UUID.randomUUID(), List.of(new Member(new ReplicaId(1), store.storeUuid())));
+                    new Membership(UUID.randomUUID(), List.of(new RaftMember(new ReplicaId(1), store.storeUuid())));
             store.adopt("g1", membership);
             store.log()
                     .append(List.of(
-                            Entry.of(2, 1, EntryType.NOOP, ByteBuffer.allocate(0)),
-                            Entry.of(3, 1, EntryType.COMMAND, command.encode())));
+                            LogEntry.of(2, 1, EntryType.NOOP, ByteBuffer.allocate(0)),
+                            LogEntry.of(3, 1, EntryType.COMMAND, command.encode())));
             store.log().sync();
         }
         try (var files = Files.list(folder)) {

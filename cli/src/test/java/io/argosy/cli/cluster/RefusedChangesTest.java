@@ -7,17 +7,17 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.argosy.admin.AdminClient;
-import io.argosy.admin.AtOnce;
+import io.argosy.admin.CliExitCodes;
 import io.argosy.admin.CommandFailure;
-import io.argosy.admin.ExitCodes;
-import io.argosy.admin.change.GroupReplicas;
+import io.argosy.admin.ParallelRequests;
+import io.argosy.admin.change.MembershipOperations;
 import io.argosy.broker.Broker;
 import io.argosy.broker.BrokerConfig;
 import io.argosy.broker.ReplicaAddresses;
 import io.argosy.cli.LoneNamesrv;
 import io.argosy.cli.Run;
 import io.argosy.cli.TestClusters;
-import io.argosy.cli.connection.CommonOptions;
+import io.argosy.cli.connection.ClusterConnectionOptions;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.embedded.DevPorts;
 import io.argosy.embedded.PortClaim;
@@ -156,7 +156,7 @@ final class RefusedChangesTest {
                 "--peer",
                 peer(4));
         Run noAddress = run("add", "--replica", "4", "--peer", "4");
-        assertThat(noAddress.code()).isEqualTo(ExitCodes.USAGE);
+        assertThat(noAddress.code()).isEqualTo(CliExitCodes.USAGE);
         assertThat(noAddress.err())
                 .isEqualTo("argosy: '4' is not a valid address; use HOST:PORT" + System.lineSeparator());
         wrong("'0' is not a replica ID: use a number from 1 to 1023", "promote", "--replica", "0");
@@ -239,7 +239,7 @@ final class RefusedChangesTest {
         // While it waits it says why, and then not again.
         await().atMost(PATIENCE).untilAsserted(() -> {
             Run promoted = run("promote", "--replica", "4", "--wait", "3s");
-            assertThat(promoted.code()).isEqualTo(ExitCodes.REFUSED);
+            assertThat(promoted.code()).isEqualTo(CliExitCodes.REFUSED);
             assertThat(promoted.err())
                     .containsOnlyOnce(
                             "replica 4 does not respond to the leader: start it, or fix the network between them")
@@ -265,14 +265,14 @@ final class RefusedChangesTest {
         // The wrong secret, and no name server.
         Path wrong = Files.writeString(folder.resolve("wrong.secret"), "f".repeat(64));
         Run run = Run.of("raft", "status", "-e", endpoints(), "--secret-file", wrong.toString());
-        assertThat(run.code()).isEqualTo(ExitCodes.REFUSED);
+        assertThat(run.code()).isEqualTo(CliExitCodes.REFUSED);
         assertThat(run.err())
                 .startsWith("argosy: the admin port 127.0.0.1:")
                 .contains(
                         " does not accept the cluster secret; pass the same secret file that the servers' 'secretFile' setting names");
         String nowhere = ports.namesrvAt(3).toString();
         run = Run.of("raft", "status", "-e", nowhere, "--secret-file", secret.toString(), "--timeout", "500ms");
-        assertThat(run.code()).isEqualTo(ExitCodes.NOT_REACHABLE);
+        assertThat(run.code()).isEqualTo(CliExitCodes.NOT_REACHABLE);
         assertThat(run.err())
                 .contains("argosy: cannot connect to " + nowhere
                         + " (connection refused); check --endpoints, and check that the server is running");
@@ -308,7 +308,7 @@ final class RefusedChangesTest {
             assertThat(member.get("caughtUp").asBoolean()).isEqualTo(!gone);
         }
         Run cluster = Run.of("cluster", "status", "-e", endpoints(), "--secret-file", secret.toString());
-        assertThat(cluster.code()).isEqualTo(ExitCodes.PARTIAL);
+        assertThat(cluster.code()).isEqualTo(CliExitCodes.PARTIAL);
         assertThat(cluster.out())
                 .containsPattern("replica g1/" + third + " has been unresponsive for \\d+ (second|minute)");
 
@@ -320,10 +320,10 @@ final class RefusedChangesTest {
                         + ". Only if too many disks are permanently lost, use 'argosy raft recover' to continue with the"
                         + " surviving replicas" + System.lineSeparator();
         Run status = run("status");
-        assertThat(status.code()).isEqualTo(ExitCodes.PARTIAL);
+        assertThat(status.code()).isEqualTo(CliExitCodes.PARTIAL);
         assertThat(status.out()).startsWith("!! no leader: " + lost);
         Run whole = Run.of("cluster", "status", "-e", endpoints(), "--secret-file", secret.toString());
-        assertThat(whole.code()).isEqualTo(ExitCodes.PARTIAL);
+        assertThat(whole.code()).isEqualTo(CliExitCodes.PARTIAL);
         assertThat(whole.out()).contains("!! broker group g1 has no leader: " + lost);
         // Each uses all of its time.
         List<Run> waited = Run.sideBySide(List.of(
@@ -345,14 +345,14 @@ final class RefusedChangesTest {
             assertThat(unsent.err()).contains("'argosy raft status'");
         }
         Run leaderless = waited.get(2);
-        assertThat(leaderless.code()).isEqualTo(ExitCodes.NOT_REACHABLE);
+        assertThat(leaderless.code()).isEqualTo(CliExitCodes.NOT_REACHABLE);
         assertThat(leaderless.err()).isEqualTo("argosy: broker group g1 has no leader: " + lost);
 
         // One with another secret hides nothing of the others, and the cause is said of that one.
         start(second, ports.addresses(), wrong);
         await().atMost(PATIENCE).untilAsserted(() -> {
             Run mixed = Run.of("cluster", "status", "-e", endpoints(), "--secret-file", secret.toString());
-            assertThat(mixed.code()).as(mixed.err()).isEqualTo(ExitCodes.PARTIAL);
+            assertThat(mixed.code()).as(mixed.err()).isEqualTo(CliExitCodes.PARTIAL);
             assertThat(mixed.out())
                     .contains("!! replica g1/" + second + ": its cluster secret differs from that of the other servers")
                     .containsPattern("(?m)^g1/" + leader + " .* OK$")
@@ -382,12 +382,12 @@ final class RefusedChangesTest {
         try (AdminClient asking = command.options.admin()) {
             Group group = asking.groups().get(0);
             Group stale = new Group(group.name(), group.uuid(), group.term(), Optional.of(follower), group.replicas());
-            GroupReplicas.remove(asking, stale, leader);
+            MembershipOperations.remove(asking, stale, leader);
         }
     }
 
     private static void sideBySide(Runnable... checks) {
-        assertThat(AtOnce.ask(List.of(checks), check -> {
+        assertThat(ParallelRequests.ask(List.of(checks), check -> {
                     check.run();
                     return check;
                 }))
@@ -399,7 +399,7 @@ final class RefusedChangesTest {
     @Command
     private static final class Asking {
         @Mixin
-        private final CommonOptions options = new CommonOptions();
+        private final ClusterConnectionOptions options = new ClusterConnectionOptions();
     }
 
     private void start(int id, SortedMap<Integer, ReplicaAddresses> replicas) {
@@ -411,7 +411,9 @@ final class RefusedChangesTest {
         BrokerConfig config = BrokerConfig.local(
                         id, replicas, client.withPort(0), folder.resolve("broker-" + id), secret, nameServers)
                 .withRaft(new BrokerConfig.Raft(
-                        RaftConfig.Timing.relaxed(3), RaftConfig.Limits.DEFAULT, RaftConfig.Storage.DEFAULT));
+                        RaftConfig.ElectionTiming.relaxed(3),
+                        RaftConfig.ReplicationLimits.DEFAULT,
+                        RaftConfig.StorageConfig.DEFAULT));
         brokers.put(id, Broker.start(config, (exitCode, cause) -> {
             throw new AssertionError("replica " + id + " failed", cause);
         }));
@@ -456,7 +458,7 @@ final class RefusedChangesTest {
         Run run = run(command);
 
         assertThat(run.err()).isEqualTo("argosy: " + message + System.lineSeparator());
-        assertThat(run.code()).isEqualTo(ExitCodes.REFUSED);
+        assertThat(run.code()).isEqualTo(CliExitCodes.REFUSED);
         assertThat(run.out()).isEmpty();
     }
 
@@ -464,7 +466,7 @@ final class RefusedChangesTest {
         Run run = run(command);
 
         assertThat(run.err()).contains(message);
-        assertThat(run.code()).isEqualTo(ExitCodes.USAGE);
+        assertThat(run.code()).isEqualTo(CliExitCodes.USAGE);
         assertThat(run.out()).isEmpty();
     }
 

@@ -3,9 +3,9 @@ package io.argosy.cli.connection;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.argosy.admin.ClusterClient;
+import io.argosy.admin.CliExitCodes;
 import io.argosy.admin.CommandFailure;
-import io.argosy.admin.ExitCodes;
+import io.argosy.admin.RetryingClusterClient;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -23,7 +23,7 @@ final class ClusterClientTest {
     @Command(name = "asking")
     private static final class Asking {
         @Mixin
-        private final CommonOptions common = new CommonOptions();
+        private final ClusterConnectionOptions common = new ClusterConnectionOptions();
     }
 
     @Test
@@ -34,11 +34,11 @@ final class ClusterClientTest {
             new CommandLine(asking).parseArgs("-e", "127.0.0.1:" + silent.getLocalPort(), "--timeout", "100ms");
             CountDownLatch interrupted = new CountDownLatch(1);
 
-            try (ClusterClient client = asking.common.client()) {
+            try (RetryingClusterClient client = asking.common.client()) {
                 assertThatThrownBy(() -> client.ask(cluster -> waitForEver(interrupted)))
                         .isInstanceOfSatisfying(
                                 CommandFailure.class,
-                                failure -> assertThat(failure.exitCode()).isEqualTo(ExitCodes.NOT_REACHABLE))
+                                failure -> assertThat(failure.exitCode()).isEqualTo(CliExitCodes.NOT_REACHABLE))
                         .hasMessageContaining("did not respond within 100ms");
                 assertThat(awaited(interrupted)).isTrue();
             }

@@ -7,11 +7,11 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.argosy.admin.AdminClient;
-import io.argosy.admin.ExitCodes;
+import io.argosy.admin.CliExitCodes;
 import io.argosy.cli.ArgosyMain;
 import io.argosy.cli.Run;
 import io.argosy.cli.TestClusters;
-import io.argosy.cli.connection.CommonOptions;
+import io.argosy.cli.connection.ClusterConnectionOptions;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.ClusterDescription.Replica;
 import io.argosy.client.Message;
@@ -49,7 +49,7 @@ final class FiguresTest {
     @Command(name = "asking")
     private static final class Asking {
         @Mixin
-        private final CommonOptions common = new CommonOptions();
+        private final ClusterConnectionOptions common = new ClusterConnectionOptions();
     }
 
     @TempDir
@@ -216,7 +216,7 @@ final class FiguresTest {
                 .extracting(topic -> topic.get("written").asLong())
                 .isSortedAccordingTo(Comparator.reverseOrder())
                 .contains(2L);
-        assertThat(run("topic", "list", "--sort", "size").code()).isEqualTo(ExitCodes.USAGE);
+        assertThat(run("topic", "list", "--sort", "size").code()).isEqualTo(CliExitCodes.USAGE);
     }
 
     /** The others pass the question on. */

@@ -6,11 +6,11 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.argosy.admin.ExitCodes;
-import io.argosy.admin.health.TroubleKind;
+import io.argosy.admin.CliExitCodes;
+import io.argosy.admin.health.HealthIssueKind;
 import io.argosy.cli.Run;
 import io.argosy.cli.TestClusters;
-import io.argosy.cli.connection.CommonOptions;
+import io.argosy.cli.connection.ClusterConnectionOptions;
 import io.argosy.cli.groups.RemotingSocket.Response;
 import io.argosy.embedded.DevCluster;
 import java.io.IOException;
@@ -200,7 +200,7 @@ final class RemotingSetupTest {
                         .get("lag")
                         .asInt())
                 .isEqualTo(1);
-        assertDiagnosis("disjoint", "DISJOINT_SUBSCRIPTIONS", ExitCodes.OK, "events (tags bill)", "(tags parcel)");
+        assertDiagnosis("disjoint", "DISJOINT_SUBSCRIPTIONS", CliExitCodes.OK, "events (tags bill)", "(tags parcel)");
     }
 
     @Test
@@ -224,8 +224,9 @@ final class RemotingSetupTest {
         consumer("a", "overlapping", "", tags("events", "bill"));
         consumer("b", "overlapping", "", tags("events", "bill || parcel"), tags("refunds", "*"));
 
-        assertDiagnosis("overlapping", "DIFFERENT_FILTERS", ExitCodes.PARTIAL, "permanently skips", "a uses tags bill");
-        assertDiagnosis("overlapping", "DIFFERENT_TOPICS", ExitCodes.PARTIAL, "Consumer b subscribes to refunds");
+        assertDiagnosis(
+                "overlapping", "DIFFERENT_FILTERS", CliExitCodes.PARTIAL, "permanently skips", "a uses tags bill");
+        assertDiagnosis("overlapping", "DIFFERENT_TOPICS", CliExitCodes.PARTIAL, "Consumer b subscribes to refunds");
     }
 
     @Test
@@ -233,7 +234,7 @@ final class RemotingSetupTest {
         consumer("10.0.0.1@1", "twins", "", tags("events", "*"));
         consumer("10.0.0.1@1", "twins", "", tags("events", "*"));
 
-        assertDiagnosis("twins", "SAME_CLIENT_ID", ExitCodes.PARTIAL, "the same client ID 10.0.0.1@1");
+        assertDiagnosis("twins", "SAME_CLIENT_ID", CliExitCodes.PARTIAL, "the same client ID 10.0.0.1@1");
     }
 
     @Test
@@ -291,7 +292,7 @@ final class RemotingSetupTest {
                                     asOperator(CONSUMER_CONNECTION, group).body())
                             .contains("BROADCASTING", "CONSUME_FROM_FIRST_OFFSET", "CONSUME_PASSIVELY", "\"red\""));
         }
-        assertDiagnosis("java-caches", "KEEPS", ExitCodes.OK, "java-caches");
+        assertDiagnosis("java-caches", "KEEPS", CliExitCodes.OK, "java-caches");
     }
 
     @Test
@@ -313,11 +314,11 @@ final class RemotingSetupTest {
     void theHelpOfExplainNamesExactlyTheFindingsThatExitWith5() {
         String help = Run.of("group", "explain", "--help").out();
 
-        for (TroubleKind kind : TroubleKind.values()) {
-            if (kind.page() == TroubleKind.Page.GROUPS || kind == TroubleKind.TOPIC_FULL) {
+        for (HealthIssueKind kind : HealthIssueKind.values()) {
+            if (kind.page() == HealthIssueKind.ConsolePage.GROUPS || kind == HealthIssueKind.TOPIC_FULL) {
                 assertThat(help.contains(kind.name()))
                         .as(kind.name())
-                        .isEqualTo(kind.level() == TroubleKind.Level.WRONG);
+                        .isEqualTo(kind.level() == HealthIssueKind.Severity.WRONG);
             }
         }
     }
@@ -343,7 +344,7 @@ final class RemotingSetupTest {
     @Command(name = "outer")
     private static final class Outer {
         @Mixin
-        private final CommonOptions common = new CommonOptions();
+        private final ClusterConnectionOptions common = new ClusterConnectionOptions();
     }
 
     @Test

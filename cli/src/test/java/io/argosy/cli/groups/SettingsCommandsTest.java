@@ -6,12 +6,12 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.argosy.admin.AdminClient;
-import io.argosy.admin.ExitCodes;
+import io.argosy.admin.CliExitCodes;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.cli.Run;
 import io.argosy.cli.TestClusters;
 import io.argosy.cli.TroubledCluster;
-import io.argosy.cli.connection.CommonOptions;
+import io.argosy.cli.connection.ClusterConnectionOptions;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.ArgosyException;
 import io.argosy.client.ClusterDescription;
@@ -86,7 +86,7 @@ final class SettingsCommandsTest {
         assertThat(features.get("features").get(0).get("name").asText()).isEqualTo("settings");
         assertThat(features.get("features").get(0).get("on").asBoolean()).isTrue();
         assertThat(run("raft", "features").out())
-                .contains("group g1 is at feature level " + Feature.LEVEL_KNOWN, "settings", "on");
+                .contains("group g1 is at feature level " + Feature.LEVEL_SUPPORTED, "settings", "on");
     }
 
     @Test
@@ -139,7 +139,7 @@ final class SettingsCommandsTest {
         assertThat(letters.get(0).get("properties").get("DLQ_REASON").asText()).isEqualTo("refused by its consumer");
         String id = letters.get(0).get("messageId").asText();
         assertThat(run("dlq", "show", "strict", id).out()).contains(id, "refused by its consumer", "a \\u001b[31mjob");
-        assertThat(run("dlq", "show", "strict", "other").code()).isEqualTo(ExitCodes.REFUSED);
+        assertThat(run("dlq", "show", "strict", "other").code()).isEqualTo(CliExitCodes.REFUSED);
         assertThat(run("dlq", "show", "nobody").code()).isZero();
         assertThat(run("group", "describe", "strict").out()).contains("1 attempts", "lag 0");
 
@@ -186,7 +186,7 @@ final class SettingsCommandsTest {
                                     .out())
                             .contains("No consumer subscribes to left any longer", "argosy group forget shop left"));
 
-            assertThat(run("group", "forget", "shop", "left").code()).isEqualTo(ExitCodes.USAGE);
+            assertThat(run("group", "forget", "shop", "left").code()).isEqualTo(CliExitCodes.USAGE);
             assertThat(run("group", "forget", "shop", "stays", "--yes").err()).contains("is still reading topic stays");
             assertThat(run("group", "forget", "shop", "left", "--yes").code()).isZero();
             assertThat(run("group", "forget", "shop", "left", "--yes").err()).contains("has not consumed from");
@@ -257,7 +257,7 @@ final class SettingsCommandsTest {
                             .out())
                     .contains("skips 10 unread");
         }
-        assertThat(run("group", "seek", "walkers", "walks").code()).isEqualTo(ExitCodes.USAGE);
+        assertThat(run("group", "seek", "walkers", "walks").code()).isEqualTo(CliExitCodes.USAGE);
         assertThat(run("group", "seek", "walkers", "nosuch", "--to-latest").err())
                 .contains("there is no topic nosuch");
     }
@@ -265,7 +265,7 @@ final class SettingsCommandsTest {
     @Command
     private static final class Asking {
         @Mixin
-        private final CommonOptions options = new CommonOptions();
+        private final ClusterConnectionOptions options = new ClusterConnectionOptions();
     }
 
     /** Tools ask the leader first, but it may be another one by then. */
@@ -322,7 +322,7 @@ final class SettingsCommandsTest {
         assertThat(run("group", "resume", "keepers").code()).isZero();
         Run resumed = run("consume", "held", "--group", "keepers", "--until-end");
 
-        assertThat(paused.code()).isEqualTo(ExitCodes.PARTIAL);
+        assertThat(paused.code()).isEqualTo(CliExitCodes.PARTIAL);
         assertThat(paused.out()).isEmpty();
         assertThat(paused.err()).containsPattern("keepers is paused until [-0-9 ]*\\d\\d:\\d\\d: bad release");
         assertThat(resumed.code()).as(resumed.err()).isZero();
@@ -479,12 +479,12 @@ final class SettingsCommandsTest {
             old = receive(consumer);
             assertThat(run("group", "delete", "readers").err()).contains("add --yes");
             Run refused = run("group", "delete", "readers", "--yes");
-            assertThat(refused.code()).isEqualTo(ExitCodes.REFUSED);
+            assertThat(refused.code()).isEqualTo(CliExitCodes.REFUSED);
             assertThat(refused.err()).contains("consumer group readers has connected consumers");
         }
 
         await().atMost(Duration.ofSeconds(60))
-                .until(() -> run("group", "delete", "readers", "--yes").code() == ExitCodes.OK);
+                .until(() -> run("group", "delete", "readers", "--yes").code() == CliExitCodes.OK);
 
         assertThat(run("group", "list").out()).doesNotContain("readers");
         assertThat(run("group", "delete", "readers", "--yes").err()).contains("there is no consumer group readers");
@@ -511,8 +511,8 @@ final class SettingsCommandsTest {
     void aLevelInForceIsNotHeldDown() {
         Run run = run("raft", "features", "--hold", "1");
 
-        assertThat(run.code()).isEqualTo(ExitCodes.REFUSED);
-        assertThat(run.err()).contains("already at feature level " + Feature.LEVEL_KNOWN);
-        assertThat(run("raft", "features", "--raise").code()).isEqualTo(ExitCodes.OK);
+        assertThat(run.code()).isEqualTo(CliExitCodes.REFUSED);
+        assertThat(run.err()).contains("already at feature level " + Feature.LEVEL_SUPPORTED);
+        assertThat(run("raft", "features", "--raise").code()).isEqualTo(CliExitCodes.OK);
     }
 }

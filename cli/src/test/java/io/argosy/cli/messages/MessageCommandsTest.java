@@ -6,12 +6,12 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.argosy.admin.ExitCodes;
+import io.argosy.admin.CliExitCodes;
 import io.argosy.cli.ArgosyMain;
 import io.argosy.cli.Run;
 import io.argosy.cli.TestClusters;
 import io.argosy.cli.output.StandardOutput;
-import io.argosy.cli.output.StandardOutput.Kind;
+import io.argosy.cli.output.StandardOutput.Destination;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.Message;
 import io.argosy.client.Producer;
@@ -67,10 +67,10 @@ final class MessageCommandsTest {
         assertThat(run("produce", "jobs", "-f", jobs.toString()).code()).isZero();
         Closing output = new Closing(5);
 
-        Run cut = run(new StandardOutput(output, Kind.PIPE), "consume", "jobs", "--group", "workers");
+        Run cut = run(new StandardOutput(output, Destination.PIPE), "consume", "jobs", "--group", "workers");
         Run rest = run("consume", "jobs", "--group", "workers", "--until-end", "-o", "jsonl");
 
-        assertThat(cut.code()).isEqualTo(ExitCodes.PARTIAL);
+        assertThat(cut.code()).isEqualTo(CliExitCodes.PARTIAL);
         assertThat(cut.err())
                 .contains("5 messages were written and acknowledged")
                 .contains("Broken pipe");
@@ -95,7 +95,7 @@ final class MessageCommandsTest {
         assertThat(later.code()).as(later.err()).isZero();
         String handle = json(later.out()).get("recallHandle").asText();
         assertThat(run("timer", "recall", handle).code()).isZero();
-        assertThat(wrong.code()).isEqualTo(ExitCodes.USAGE);
+        assertThat(wrong.code()).isEqualTo(CliExitCodes.USAGE);
         assertThat(wrong.err()).contains("invalid --at tomorrow");
     }
 
@@ -106,7 +106,7 @@ final class MessageCommandsTest {
 
         Run read = run("produce", "table", "-f", table.toString(), "--columns", "key=name,tag=kind,body=what");
 
-        assertThat(read.code()).isEqualTo(ExitCodes.PARTIAL);
+        assertThat(read.code()).isEqualTo(CliExitCodes.PARTIAL);
         assertThat(read.err()).contains("line 4 cannot be read", "To resume: --skip-lines 3");
         JsonNode message =
                 json(run("consume", "table", "--until-end", "-o", "jsonl").out());
@@ -125,7 +125,7 @@ final class MessageCommandsTest {
                 run("consume", "orders-a", "--until-end", "-o", "jsonl").out());
         Run copied = run("produce", "orders-b", "-f", copy.toString(), "--format", "json");
 
-        assertThat(read.code()).isEqualTo(ExitCodes.PARTIAL);
+        assertThat(read.code()).isEqualTo(CliExitCodes.PARTIAL);
         assertThat(read.err())
                 .contains("1 of 3 messages failed, the first at line 3: the line has no ',' after its key");
         assertThat(copied.code()).as(copied.err()).isZero();
@@ -200,13 +200,13 @@ final class MessageCommandsTest {
 
         assertThat(life.code()).as(life.err()).isZero();
         assertThat(life.out()).contains("stored in visits").contains("readers: acknowledged");
-        assertThat(unknown.code()).as(unknown.err()).isEqualTo(ExitCodes.REFUSED);
+        assertThat(unknown.code()).as(unknown.err()).isEqualTo(CliExitCodes.REFUSED);
         assertThat(unknown.err()).contains("no message has the ID " + id.substring(0, 30));
         assertThat(run("message", "explain", id.toLowerCase(Locale.ROOT), "-g", "readers")
                         .out())
                 .contains("readers: acknowledged");
         Run mistyped = run("message", "explain", id, "-g", "raeders");
-        assertThat(mistyped.code()).as(mistyped.out()).isEqualTo(ExitCodes.REFUSED);
+        assertThat(mistyped.code()).as(mistyped.out()).isEqualTo(CliExitCodes.REFUSED);
         assertThat(mistyped.err()).contains("raeders");
     }
 
@@ -291,15 +291,15 @@ final class MessageCommandsTest {
         assertThat(noKey.code()).isZero();
         assertThat(noKey.err()).contains("no message of finds has this key");
         assertThat(run("message", "query", "--key", "b").err()).contains("no message of any topic that you may read");
-        assertThat(run("message", "query", "", "--key", "a").code()).isEqualTo(ExitCodes.REFUSED);
-        assertThat(noId.code()).isEqualTo(ExitCodes.REFUSED);
+        assertThat(run("message", "query", "", "--key", "a").code()).isEqualTo(CliExitCodes.REFUSED);
+        assertThat(noId.code()).isEqualTo(CliExitCodes.REFUSED);
         assertThat(noId.err()).contains("'a' is not a message ID").contains("--key");
         for (Run wrong : List.of(
                 run("message", "query", "finds", "--key", ""),
                 run("message", "get", ""),
                 run("message", "explain", " "),
                 run("message", "list", "finds", "--from", "1h", "--to", "2h"))) {
-            assertThat(wrong.code()).as(wrong.err()).isEqualTo(ExitCodes.USAGE);
+            assertThat(wrong.code()).as(wrong.err()).isEqualTo(CliExitCodes.USAGE);
             assertThat(wrong.out()).isEmpty();
         }
     }
@@ -316,18 +316,18 @@ final class MessageCommandsTest {
     void aReaderOfAPipeMayStopButAFullDiskIsAFailure() {
         assertThat(run("produce", "cut", "--count", "20").code()).isZero();
 
-        assertThat(run(new StandardOutput(new Closing(3), Kind.PIPE), "consume", "cut")
+        assertThat(run(new StandardOutput(new Closing(3), Destination.PIPE), "consume", "cut")
                         .code())
                 .isZero();
-        Run full = run(new StandardOutput(new Closing(0), Kind.FILE), "consume", "cut", "-g", "full");
-        assertThat(full.code()).isEqualTo(ExitCodes.FAILED);
+        Run full = run(new StandardOutput(new Closing(0), Destination.FILE), "consume", "cut", "-g", "full");
+        assertThat(full.code()).isEqualTo(CliExitCodes.FAILED);
         assertThat(full.err()).contains("0 messages were written and acknowledged");
     }
 
     @Test
     void topicThatIsThereAlreadyIsAnErrorUnlessSomebodySaysThatItMayBe() {
         assertThat(run("topic", "create", "twice", "--queues", "3").code()).isZero();
-        assertThat(run("topic", "create", "twice").code()).isEqualTo(ExitCodes.REFUSED);
+        assertThat(run("topic", "create", "twice").code()).isEqualTo(CliExitCodes.REFUSED);
 
         Run again = run("topic", "create", "twice", "--queues", "5", "--if-not-exists", "-o", "json");
 
@@ -402,12 +402,12 @@ final class MessageCommandsTest {
     void aFileNamesTheLineThatFailedAndTheRestCanBeSentLater() throws IOException {
         Path file = folder.resolve("long line");
         List<String> lines = new ArrayList<>(lines(10));
-        lines.set(6, "x".repeat(LineSource.LINE_BYTES_MAX + 1));
+        lines.set(6, "x".repeat(InputLineReader.LINE_BYTES_MAX + 1));
         Files.write(file, lines);
 
         Run run = run("produce", "late", "-f", file.toString(), "-o", "json");
 
-        assertThat(run.code()).isEqualTo(ExitCodes.PARTIAL);
+        assertThat(run.code()).isEqualTo(CliExitCodes.PARTIAL);
         assertThat(run.err()).contains("1 of 10 messages failed, the first at line 7: ");
         assertThat(run.json().get("acknowledged").asInt()).isEqualTo(9);
         assertThat(run.json().get("firstFailedLine").asInt()).isEqualTo(7);
@@ -426,7 +426,7 @@ final class MessageCommandsTest {
 
         Run sent = run("produce", "mixed", "-f", file.toString());
 
-        assertThat(sent.code()).isEqualTo(ExitCodes.PARTIAL);
+        assertThat(sent.code()).isEqualTo(CliExitCodes.PARTIAL);
         assertThat(sent.err())
                 .contains("1 of 3 messages failed, the first at line 2")
                 .contains("All other lines were sent; resend only those that failed: 2")
@@ -434,11 +434,11 @@ final class MessageCommandsTest {
                 .doesNotContain("--skip-lines");
         assertThat(run("consume", "mixed", "--until-end").out().lines()).hasSize(2);
         Run oneWay = run("produce", "others", "--oneway", "-f", file.toString());
-        assertThat(oneWay.code()).isEqualTo(ExitCodes.PARTIAL);
+        assertThat(oneWay.code()).isEqualTo(CliExitCodes.PARTIAL);
         assertThat(oneWay.out()).startsWith("sent 2 ");
         assertThat(oneWay.err()).contains("skipped 1 invalid line(s). The first is line 2: ");
         Run few = run("consume", "mixed", "-g", "few", "-n", "3", "--idle", "1s");
-        assertThat(few.code()).isEqualTo(ExitCodes.PARTIAL);
+        assertThat(few.code()).isEqualTo(CliExitCodes.PARTIAL);
         assertThat(few.err()).contains("received 2 of 3 messages");
     }
 
@@ -449,8 +449,8 @@ final class MessageCommandsTest {
         ByteArrayOutputStream shown = new ByteArrayOutputStream();
         ByteArrayOutputStream raw = new ByteArrayOutputStream();
 
-        run(new StandardOutput(shown, Kind.TERMINAL), "consume", "escapes", "--count", "1");
-        run(new StandardOutput(raw, Kind.TERMINAL), "consume", "escapes", "--count", "1", "--raw");
+        run(new StandardOutput(shown, Destination.TERMINAL), "consume", "escapes", "--count", "1");
+        run(new StandardOutput(raw, Destination.TERMINAL), "consume", "escapes", "--count", "1", "--raw");
 
         assertThat(shown.toString(UTF_8)).endsWith("/0  bell\\u0007\\nsecond line\n");
         assertThat(raw.toString(UTF_8)).endsWith("/0  " + body + "\n");
@@ -459,7 +459,7 @@ final class MessageCommandsTest {
     @Test
     void aTopicThatIsNotThereIsNamed() {
         for (Run run : List.of(run("consume", "nope"), run("consume", "nope", "-g", "g"))) {
-            assertThat(run.code()).isEqualTo(ExitCodes.REFUSED);
+            assertThat(run.code()).isEqualTo(CliExitCodes.REFUSED);
             assertThat(run.err()).startsWith("argosy: there is no topic nope;");
         }
     }

@@ -2,9 +2,9 @@ package io.argosy.cli.messages;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.argosy.admin.query.DisplayMessage;
 import io.argosy.admin.query.MessageFinder;
-import io.argosy.admin.query.ShownMessage;
-import io.argosy.admin.query.Whereabouts;
+import io.argosy.admin.query.MessageWithOutcomes;
 import io.argosy.proto.v1.FoundMessage;
 import java.util.List;
 import java.util.Optional;
@@ -26,10 +26,10 @@ class MessageFinderTest {
     /** For a user without the right to a group, a message that it has consumed has no outcomes either. */
     @Test
     void aMessageWithoutOutcomesIsNotCalledUnread() {
-        ShownMessage found = ShownMessage.of(
+        DisplayMessage found = DisplayMessage.of(
                 FoundMessage.newBuilder().setTopic("orders").setOffset(7).build(), "g1");
 
-        assertThat(new Whereabouts(found, Optional.of(List.of())).brief())
+        assertThat(new MessageWithOutcomes(found, Optional.of(List.of())).brief())
                 .isEqualTo("not read by any consumer group that you may describe");
     }
 }

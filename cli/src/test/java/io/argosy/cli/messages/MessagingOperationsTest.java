@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.argosy.admin.ExitCodes;
+import io.argosy.admin.CliExitCodes;
 import io.argosy.cli.Run;
 import io.argosy.cli.TestClusters;
 import io.argosy.client.ArgosyClient;
@@ -170,7 +170,7 @@ final class MessagingOperationsTest {
         Run asked = run("topic", "delete", "plans");
         Run deleted = run("topic", "delete", "plans", "--yes", "-o", "json");
 
-        assertThat(asked.code()).isEqualTo(ExitCodes.USAGE);
+        assertThat(asked.code()).isEqualTo(CliExitCodes.USAGE);
         assertThat(asked.err())
                 .contains("its 0 messages, 3 delayed messages and 1 open transaction; it can be restored for 24 hours");
         assertThat(deleted.json().get("waitingMessages").asInt()).isEqualTo(3);
@@ -336,7 +336,7 @@ final class MessagingOperationsTest {
             assertThat(run("dlq", "reasons", "couriers").out()).contains("looked at 1 of 1 dead letters of couriers");
             assertThat(run("dlq", "move", "couriers", "parcels", "0", "0", "-o", "json")
                             .code())
-                    .isEqualTo(ExitCodes.REFUSED);
+                    .isEqualTo(CliExitCodes.REFUSED);
             String where = "DLQ_ORIGIN_TOPIC = 'parcels'";
             assertThat(run("dlq", "redrive", "couriers", "--dry-run", "--where", "NOT (" + where + ")", "-o", "json")
                             .json()

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.argosy.admin.CommandFailure;
-import io.argosy.cli.messages.LineSource.Line;
+import io.argosy.cli.messages.InputLineReader.Line;
 import io.argosy.client.Message;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -26,15 +26,17 @@ final class TablesTest {
 
     /** For each row {@code key|body}, or its number and why it is refused. */
     private static List<String> read(String how, long skipLines, byte[] file) throws IOException {
-        LineSource lines = LineSource.of(new ByteArrayInputStream(file), "test", LineSource.LINE_BYTES_MAX);
-        LineFormat format = how.contains("=") ? Columns.find(lines, Columns.wanted(how)) : LineFormat.of(how);
-        ManySends.Bodies rows = format.begin(lines, skipLines);
+        InputLineReader lines =
+                InputLineReader.of(new ByteArrayInputStream(file), "test", InputLineReader.LINE_BYTES_MAX);
+        InputLineFormat format =
+                how.contains("=") ? CsvHeaderFormat.find(lines, CsvHeaderFormat.wanted(how)) : InputLineFormat.of(how);
+        BulkMessageSender.BodySource rows = format.begin(lines, skipLines);
         List<String> read = new ArrayList<>();
         for (Optional<Line> row = rows.next(); row.isPresent(); row = rows.next()) {
             try {
                 Message message = format.read("t", row.get().bytes()).build();
                 read.add(String.join(" ", message.keys()) + "|" + UTF_8.decode(message.body())
-                        + (format.takesSeveralCells(row.get().bytes()) ? " (several)" : ""));
+                        + (format.hasExtraCells(row.get().bytes()) ? " (several)" : ""));
             } catch (CommandFailure e) {
                 read.add(row.get().number() + ": " + e.getMessage());
             }
@@ -140,9 +142,9 @@ final class TablesTest {
                     .hasMessageContaining("--skip-lines 2");
         }
         for (String wrong : List.of("", "key=id", "body", "body=", "body=a,body=b", "body=a,price=b")) {
-            assertThatThrownBy(() -> Columns.wanted(wrong)).as(wrong).hasMessageContaining("key=id,body=item");
+            assertThatThrownBy(() -> CsvHeaderFormat.wanted(wrong)).as(wrong).hasMessageContaining("key=id,body=item");
         }
-        assertThat(Columns.wanted("body=Price, net,tag=b").values()).containsExactly("b", "price, net");
+        assertThat(CsvHeaderFormat.wanted("body=Price, net,tag=b").values()).containsExactly("b", "price, net");
     }
 
     @Test

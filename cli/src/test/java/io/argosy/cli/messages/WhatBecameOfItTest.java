@@ -2,10 +2,10 @@ package io.argosy.cli.messages;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.argosy.admin.query.DisplayMessage;
 import io.argosy.admin.query.ExplainMessage;
-import io.argosy.admin.query.Outcome;
-import io.argosy.admin.query.ShownMessage;
-import io.argosy.admin.query.Whereabouts;
+import io.argosy.admin.query.MessageDeliveryOutcome;
+import io.argosy.admin.query.MessageWithOutcomes;
 import io.argosy.proto.v1.ExplainMessageResponse;
 import io.argosy.proto.v1.FoundMessage;
 import io.argosy.proto.v1.LifeEvent;
@@ -44,8 +44,8 @@ final class WhatBecameOfItTest {
         return LifeEvent.newBuilder().setGroup(group).setWhat(what).setPlace(at(0));
     }
 
-    private static Outcome only(ExplainMessageResponse.Builder life) {
-        List<Outcome> outcomes = Outcome.of(life.build());
+    private static MessageDeliveryOutcome only(ExplainMessageResponse.Builder life) {
+        List<MessageDeliveryOutcome> outcomes = MessageDeliveryOutcome.of(life.build());
         assertThat(outcomes).hasSize(1);
         return outcomes.get(0);
     }
@@ -68,23 +68,24 @@ final class WhatBecameOfItTest {
             PASSED_OVER UNREAD | not read yet
             """)
     void theLetterOfAnotherGroupHidesNothingThatThisOneDid(String states, String told) {
-        Outcome outcome = only(life(states.split(" ", -1)).addEvents(step("warehouse", "SENT_BACK")));
+        MessageDeliveryOutcome outcome = only(life(states.split(" ", -1)).addEvents(step("warehouse", "SENT_BACK")));
 
         assertThat(outcome.brief()).isEqualTo("billing: " + told);
     }
 
     @Test
     void explainAndJsonSayTheSame() {
-        Outcome outcome = only(life("DONE", "UNREAD"));
+        MessageDeliveryOutcome outcome = only(life("DONE", "UNREAD"));
 
         assertThat(outcome.sentence()).isEqualTo("acknowledged, and will be redelivered");
-        assertThat(Outcome.FIELDS.json(outcome).toString()).contains("\"state\":\"DONE\"", "\"again\":true");
+        assertThat(MessageDeliveryOutcome.FIELDS.json(outcome).toString())
+                .contains("\"state\":\"DONE\"", "\"again\":true");
     }
 
     @Test
     void aGroupThatHadItBeforeIsNotSaidToHaveYetToReadIt() {
-        Outcome sentBack = only(life("DEAD_LETTER", "UNREAD").addEvents(step("billing", "SENT_BACK")));
-        Outcome wentBack =
+        MessageDeliveryOutcome sentBack = only(life("DEAD_LETTER", "UNREAD").addEvents(step("billing", "SENT_BACK")));
+        MessageDeliveryOutcome wentBack =
                 only(life("UNREAD").addEvents(step("billing", "ACKNOWLEDGED")).addEvents(step("billing", "WENT_BACK")));
 
         assertThat(sentBack.brief()).isEqualTo("billing: will be redelivered");
@@ -118,10 +119,10 @@ final class WhatBecameOfItTest {
 
         assertThat(brief(young)).isEqualTo("waiting for its transaction to commit");
         assertThat(brief(old)).isEqualTo("its transaction is parked");
-        assertThat(ShownMessage.FIELDS.json(shown(old)).path("parked").asBoolean())
+        assertThat(DisplayMessage.FIELDS.json(shown(old)).path("parked").asBoolean())
                 .isTrue();
         assertThat(brief(old.clone().setDueMillis(0))).startsWith("scheduled for");
-        assertThat(ShownMessage.FIELDS.json(shown(old.setOffset(0))).has("parked"))
+        assertThat(DisplayMessage.FIELDS.json(shown(old.setOffset(0))).has("parked"))
                 .isFalse();
     }
 
@@ -140,11 +141,11 @@ final class WhatBecameOfItTest {
                 .noneMatch(life -> new ExplainMessage.Result("g1", life.build()).isParked());
     }
 
-    private static ShownMessage shown(FoundMessage.Builder found) {
-        return ShownMessage.of(found.build(), "g1");
+    private static DisplayMessage shown(FoundMessage.Builder found) {
+        return DisplayMessage.of(found.build(), "g1");
     }
 
     private static String brief(FoundMessage.Builder found) {
-        return new Whereabouts(shown(found), Optional.of(List.of())).brief();
+        return new MessageWithOutcomes(shown(found), Optional.of(List.of())).brief();
     }
 }

@@ -2,8 +2,8 @@ package io.argosy.cli.output;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.admin.format.Fields;
-import io.argosy.admin.format.Look;
+import io.argosy.admin.format.ColumnLayout;
+import io.argosy.admin.format.OutputFields;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -11,13 +11,13 @@ import org.junit.jupiter.api.Test;
 
 final class FieldsTest {
 
-    private final Fields<String> fields = new Fields<String>()
-            .both("LENGTH", "length", String::length, Look.PLAIN.at(2).leftOut(2))
-            .both("LETTERS", "letters", word -> List.of("x", word), Look.PLAIN.leftOut(1))
+    private final OutputFields<String> fields = new OutputFields<String>()
+            .both("LENGTH", "length", String::length, ColumnLayout.PLAIN.at(2).leftOut(2))
+            .both("LETTERS", "letters", word -> List.of("x", word), ColumnLayout.PLAIN.leftOut(1))
             .json("word", word -> word)
-            .both("ABSENT", "absent", word -> Optional.empty(), Look.SPARSE.orElse("-"))
-            .said("empty", word -> "")
-            .json(String::length, new Fields<Integer>().json("since", Instant::ofEpochSecond));
+            .both("ABSENT", "absent", word -> Optional.empty(), ColumnLayout.SPARSE.orElse("-"))
+            .jsonIfSet("empty", word -> "")
+            .json(String::length, new OutputFields<Integer>().json("since", Instant::ofEpochSecond));
 
     @Test
     void jsonHasTheFieldsInTheirOrderAndLacksThoseWithoutAValue() {
@@ -29,7 +29,7 @@ final class FieldsTest {
 
     @Test
     void theTableHasTheColumnsWhereTheyBelong() {
-        assertThat(Table.of(fields, List.of("ab")).lines())
+        assertThat(TerminalTable.of(fields, List.of("ab")).lines())
                 .containsExactly("LETTERS  ABSENT  LENGTH", "x, ab         -       2");
     }
 }

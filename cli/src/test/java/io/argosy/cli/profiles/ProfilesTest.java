@@ -9,9 +9,9 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.argosy.benchmarks.OptionDefaults;
 import io.argosy.cli.ArgosyMain;
 import io.argosy.cli.Run;
-import io.argosy.cli.connection.Profile;
-import io.argosy.cli.connection.Profiles;
-import io.argosy.cli.connection.Surroundings;
+import io.argosy.cli.connection.CliEnvironment;
+import io.argosy.cli.connection.ConnectionProfile;
+import io.argosy.cli.connection.ProfileStore;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -130,7 +130,7 @@ final class ProfilesTest {
         assertThat(endpoints()).isEqualTo("test:1");
         environment.put("ARGOSY_PROFILE", "none");
         assertThat(endpoints()).isEqualTo(DEFAULT);
-        assertThat(LocalProfile.isWanted(around())).isFalse();
+        assertThat(LocalClusterProfile.isWanted(around())).isFalse();
     }
 
     @Test
@@ -210,7 +210,7 @@ final class ProfilesTest {
 
         environment.put("XDG_CONFIG_HOME", "xdg");
         assertThat(profiles().file("a")).isEqualTo(file("a"));
-        assertThat(Profiles.of(Map.of(), "?")).isEmpty();
+        assertThat(ProfileStore.of(Map.of(), "?")).isEmpty();
     }
 
     @Test
@@ -301,9 +301,10 @@ final class ProfilesTest {
         Process process = new ProcessBuilder("sh", "-c", "read line", "--config", folder + "/namesrv.yaml").start();
         processes.add(process);
         Files.writeString(folder.resolve("namesrv.pid"), process.pid() + "\n");
-        Profile profile = new Profile(name, Map.of("endpoints", endpoints, "secret-file", "/s"), Optional.of(folder));
+        ConnectionProfile profile =
+                new ConnectionProfile(name, Map.of("endpoints", endpoints, "secret-file", "/s"), Optional.of(folder));
         await().pollDelay(Duration.ZERO).until(() -> !profile.hasEnded());
-        return profiles().started(profile, () -> defaultIsTaken);
+        return profiles().saveStarted(profile, () -> defaultIsTaken);
     }
 
     private Path file(String name) {
@@ -335,11 +336,11 @@ final class ProfilesTest {
         return options;
     }
 
-    private Surroundings around() {
-        return Surroundings.ofUser(environment);
+    private CliEnvironment around() {
+        return CliEnvironment.ofUser(environment);
     }
 
-    private Profiles profiles() {
+    private ProfileStore profiles() {
         return around().requireProfiles();
     }
 

@@ -2,7 +2,7 @@ package io.argosy.cli.secrets;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.admin.ExitCodes;
+import io.argosy.admin.CliExitCodes;
 import io.argosy.cli.ArgosyMain;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -37,11 +37,11 @@ final class TlsCommandTest {
     void oneAuthoritySignsForAllServersAndUsersAndStaysWhenTheyAreMadeAgain() throws Exception {
         String out = "--out=" + folder;
 
-        assertThat(run(ExitCodes.OK, "tls", "init", "--hosts=a,10.0.0.7", out))
+        assertThat(run(CliExitCodes.OK, "tls", "init", "--hosts=a,10.0.0.7", out))
                 .contains("tlsCertificate: " + folder.resolve("server-a.pem"));
         X509Certificate authority = certificate("authority");
-        run(ExitCodes.OK, "tls", "init", "--hosts=b", "--days=3", out);
-        run(ExitCodes.OK, "tls", "client", "shop", out);
+        run(CliExitCodes.OK, "tls", "init", "--hosts=b", "--days=3", out);
+        run(CliExitCodes.OK, "tls", "client", "shop", out);
 
         for (String name : new String[] {"server-a", "server-10.0.0.7", "server-b", "user-shop"}) {
             certificate(name).verify(authority.getPublicKey());
@@ -56,11 +56,12 @@ final class TlsCommandTest {
     void whatCannotBeMadeIsSaid() {
         String out = "--out=" + folder;
 
-        assertThat(run(ExitCodes.USAGE, "tls", "client", "shop", out)).contains("create the CA with 'argosy tls init'");
-        assertThat(run(ExitCodes.USAGE, "tls", "client", "a/b", out)).contains("not a valid user name");
-        assertThat(run(ExitCodes.USAGE, "tls", "init", "--hosts=a/b", out))
+        assertThat(run(CliExitCodes.USAGE, "tls", "client", "shop", out))
+                .contains("create the CA with 'argosy tls init'");
+        assertThat(run(CliExitCodes.USAGE, "tls", "client", "a/b", out)).contains("not a valid user name");
+        assertThat(run(CliExitCodes.USAGE, "tls", "init", "--hosts=a/b", out))
                 .contains("not a valid host name or IP address");
-        assertThat(run(ExitCodes.USAGE, "tls", "init", "--hosts=a", "--days=0", out))
+        assertThat(run(CliExitCodes.USAGE, "tls", "init", "--hosts=a", "--days=0", out))
                 .contains("--days must be from 1 to");
         assertThat(folder).isEmptyDirectory();
     }

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.argosy.admin.ExitCodes;
+import io.argosy.admin.CliExitCodes;
 import io.argosy.cli.Run;
 import io.argosy.cli.TestClusters;
 import io.argosy.client.ArgosyClient;
@@ -20,7 +20,7 @@ import io.argosy.client.ReceivedMessage;
 import io.argosy.client.SendReceipt;
 import io.argosy.client.SimpleConsumer;
 import io.argosy.embedded.DevCluster;
-import io.argosy.raft.node.FailureHook;
+import io.argosy.raft.node.FatalErrorHandler;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -55,7 +55,7 @@ final class DevClusterTest {
     void start() {
         // As in a container.
         cluster = TestClusters.ready(DevCluster.startOnFreePorts(
-                folder, UnaryOperator.identity(), DevCluster.Hosts.of("0.0.0.0", null), FailureHook.HALT));
+                folder, UnaryOperator.identity(), DevCluster.Hosts.of("0.0.0.0", null), FatalErrorHandler.HALT));
         client = TestClusters.client(cluster.endpoints());
     }
 
@@ -174,7 +174,7 @@ final class DevClusterTest {
                         .get("queues")
                         .asInt())
                 .isEqualTo(4);
-        assertThat(run("topic", "create", "orders").code()).isEqualTo(ExitCodes.REFUSED);
+        assertThat(run("topic", "create", "orders").code()).isEqualTo(CliExitCodes.REFUSED);
         assertThat(run("produce", "orders", "-m", "hello", "-k", "k1", "-t", "a", "-o", "json")
                         .json()
                         .get("messageId")
@@ -217,7 +217,7 @@ final class DevClusterTest {
             assertThat(run("cluster", "status").out()).contains("LEADER").contains("FOLLOWER");
         });
         assertThat(run("topic", "delete", "orders", "--yes").code()).isZero();
-        assertThat(run("topic", "describe", "orders").code()).isEqualTo(ExitCodes.REFUSED);
+        assertThat(run("topic", "describe", "orders").code()).isEqualTo(CliExitCodes.REFUSED);
         assertThat(run("log", "dump", folder.resolve("broker-1").toString(), "--messages")
                         .out())
                 .contains("CREATE_TOPIC")
@@ -256,7 +256,7 @@ final class DevClusterTest {
                 .isZero();
         Run careful = run("produce", "encrypted", "-m", "x", "--tls", "--timeout", "5s");
 
-        assertThat(careful.code()).isEqualTo(ExitCodes.NOT_REACHABLE);
+        assertThat(careful.code()).isEqualTo(CliExitCodes.NOT_REACHABLE);
         assertThat(careful.err()).contains("--tls-ca", "--tls-insecure");
     }
 
@@ -265,7 +265,7 @@ final class DevClusterTest {
         for (String bad : List.of("--queues=65537", "--retention=1s", "--retention=4000d", "--queues=-1")) {
             Run run = run("topic", "create", "limits", bad);
 
-            assertThat(run.code()).as(bad).isIn(ExitCodes.REFUSED, ExitCodes.USAGE);
+            assertThat(run.code()).as(bad).isIn(CliExitCodes.REFUSED, CliExitCodes.USAGE);
         }
         assertThat(run("topic", "create", "limits", "--retention", "1m").code()).isZero();
     }
@@ -278,7 +278,7 @@ final class DevClusterTest {
                 List.of("topic", "delete", "nope", "--yes"))) {
             Run run = run(args.toArray(String[]::new));
 
-            assertThat(run.code()).isEqualTo(ExitCodes.REFUSED);
+            assertThat(run.code()).isEqualTo(CliExitCodes.REFUSED);
             assertThat(run.err()).contains("argosy topic list");
         }
     }
@@ -310,7 +310,7 @@ final class DevClusterTest {
 
         Run run = Run.of("topic", "list", "-e", cluster.endpoints(), "--secret-file", wrong.toString());
 
-        assertThat(run.code()).isEqualTo(ExitCodes.REFUSED);
+        assertThat(run.code()).isEqualTo(CliExitCodes.REFUSED);
         assertThat(run.err()).contains("secret");
     }
 

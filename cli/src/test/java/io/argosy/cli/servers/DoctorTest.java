@@ -3,7 +3,7 @@ package io.argosy.cli.servers;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.argosy.admin.ExitCodes;
+import io.argosy.admin.CliExitCodes;
 import io.argosy.cli.Run;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -122,7 +122,7 @@ final class DoctorTest {
 
         Run run = doctor("table");
 
-        assertThat(run.code()).isEqualTo(ExitCodes.PARTIAL);
+        assertThat(run.code()).isEqualTo(CliExitCodes.PARTIAL);
         assertThat(checks("problem")).containsOnlyKeys("vm.max_map_count", "open files", "threads");
         assertThat(checks("advice"))
                 .containsOnlyKeys(

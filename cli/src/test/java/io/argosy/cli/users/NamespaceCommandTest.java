@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.argosy.admin.ExitCodes;
+import io.argosy.admin.CliExitCodes;
 import io.argosy.cli.OperatedCluster;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.SimpleConsumer;
@@ -64,7 +64,7 @@ final class NamespaceCommandTest {
                             .contains("\"shop\""));
 
             assertThat(cluster.run("namespace", "create", "shop"))
-                    .satisfies(refused -> assertThat(refused.code()).isEqualTo(ExitCodes.REFUSED))
+                    .satisfies(refused -> assertThat(refused.code()).isEqualTo(CliExitCodes.REFUSED))
                     .satisfies(refused ->
                             assertThat(refused.err()).contains("(consumer group billing)", "Let the consumers finish"));
             JsonNode shared = only("namespace", "list", "-o", "json");
@@ -72,8 +72,8 @@ final class NamespaceCommandTest {
             assertThat(shared.get("clients").asInt()).isPositive();
         }
         await().atMost(PATIENCE)
-                .until(() -> cluster.run("namespace", "create", "shop").code() == ExitCodes.OK);
-        assertThat(cluster.run("namespace", "create", "a%b").code()).isEqualTo(ExitCodes.USAGE);
+                .until(() -> cluster.run("namespace", "create", "shop").code() == CliExitCodes.OK);
+        assertThat(cluster.run("namespace", "create", "a%b").code()).isEqualTo(CliExitCodes.USAGE);
 
         cluster.done("produce", "orders", "-m", "of the shop", "--namespace", "shop");
         assertThat(cluster.done("consume", "orders", "--until-end", "--namespace", "shop")
@@ -89,7 +89,7 @@ final class NamespaceCommandTest {
         assertThat(cluster.done("consume", "orders", "--until-end", "--namespace", "shop")
                         .out())
                 .contains("of all");
-        assertThat(cluster.run("namespace", "delete", "shop").code()).isEqualTo(ExitCodes.REFUSED);
+        assertThat(cluster.run("namespace", "delete", "shop").code()).isEqualTo(CliExitCodes.REFUSED);
     }
 
     @Test

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.argosy.admin.ExitCodes;
+import io.argosy.admin.CliExitCodes;
 import io.argosy.cli.OperatedCluster;
 import io.argosy.cli.Run;
 import io.argosy.cli.TestClusters;
@@ -71,7 +71,7 @@ final class OperatorUsersTest {
 
     private static void refused(String grant, String user, String... words) {
         Run run = as(user, words);
-        assertThat(run.code()).as(String.join(" ", words)).isEqualTo(ExitCodes.REFUSED);
+        assertThat(run.code()).as(String.join(" ", words)).isEqualTo(CliExitCodes.REFUSED);
         assertThat(run.err()).contains("'argosy acl grant " + user + " " + grant + "'");
     }
 
@@ -101,7 +101,7 @@ final class OperatorUsersTest {
         done("lead", "cluster", "status");
         done("lead", "raft", "status");
         Run transfer = as("lead", "raft", "transfer");
-        assertThat(transfer.code()).isEqualTo(ExitCodes.REFUSED);
+        assertThat(transfer.code()).isEqualTo(CliExitCodes.REFUSED);
         assertThat(transfer.err()).contains("ARGOSY_SECRET_FILE");
     }
 
@@ -237,7 +237,7 @@ final class OperatorUsersTest {
             Run hidden = as("nosy", "message", command, id);
             Run none = as("nosy", "message", command, unknown);
 
-            assertThat(hidden.code()).isEqualTo(none.code()).isEqualTo(ExitCodes.REFUSED);
+            assertThat(hidden.code()).isEqualTo(none.code()).isEqualTo(CliExitCodes.REFUSED);
             assertThat(hidden.err().replace(id, "ID"))
                     .isEqualTo(none.err().replace(unknown, "ID"))
                     .contains("no message has the ID ID");
@@ -247,7 +247,7 @@ final class OperatorUsersTest {
                 .get("recallHandle")
                 .asText();
         assertThat(as("nosy", "timer", "recall", handle))
-                .satisfies(refused -> assertThat(refused.code()).isEqualTo(ExitCodes.REFUSED))
+                .satisfies(refused -> assertThat(refused.code()).isEqualTo(CliExitCodes.REFUSED))
                 .satisfies(refused -> assertThat(refused.err()).doesNotContain("hidden"));
     }
 
@@ -272,7 +272,7 @@ final class OperatorUsersTest {
                         .json()
                         .get("items"))
                 .hasSize(1);
-        assertThat(as("noted", "audit", "list").code()).isEqualTo(ExitCodes.REFUSED);
+        assertThat(as("noted", "audit", "list").code()).isEqualTo(CliExitCodes.REFUSED);
     }
 
     @Test
@@ -349,7 +349,7 @@ final class OperatorUsersTest {
         }) {
             Run run = as("plain", words);
 
-            assertThat(run.code()).as(String.join(" ", words)).isEqualTo(ExitCodes.REFUSED);
+            assertThat(run.code()).as(String.join(" ", words)).isEqualTo(CliExitCodes.REFUSED);
             assertThat(run.out()).isEmpty();
             assertThat(run.err())
                     .contains("user 'plain' is not a superuser, and only superusers can")
@@ -380,7 +380,7 @@ final class OperatorUsersTest {
 
         Run run = as("stranger", "topic", "list");
 
-        assertThat(run.code()).isEqualTo(ExitCodes.REFUSED);
+        assertThat(run.code()).isEqualTo(CliExitCodes.REFUSED);
         assertThat(run.err()).contains("there is no user 'stranger' with this secret");
     }
 }

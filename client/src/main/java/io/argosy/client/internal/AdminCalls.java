@@ -45,7 +45,7 @@ public record AdminCalls(ClusterLink link, ClientIdentity identity, Duration tim
         Duration usual = link.settings()
                 .requestTimeout()
                 .multipliedBy(link.settings().accessPoints().size());
-        return link.meetGroups(left.compareTo(usual) < 0 ? left : usual)
+        return link.discoverGroups(left.compareTo(usual) < 0 ? left : usual)
                 .thenApply(groups -> {
                     if (groups.isEmpty()) {
                         throw new CallFailure(
@@ -68,8 +68,8 @@ public record AdminCalls(ClusterLink link, ClientIdentity identity, Duration tim
      */
     public <Q, R extends Message> CompletableFuture<R> ask(
             String brokerGroup, MethodDescriptor<Q, R> method, Q request, String what) {
-        return link.ask(
-                new Target.Group(brokerGroup),
+        return link.request(
+                new RequestTarget.Group(brokerGroup),
                 method,
                 request,
                 identity,
@@ -110,11 +110,11 @@ public record AdminCalls(ClusterLink link, ClientIdentity identity, Duration tim
     }
 
     /** Completes when the route matches, or after two seconds. This client's producers then use that route. */
-    public CompletableFuture<Void> routed(String topic, Predicate<Route> wanted) {
+    public CompletableFuture<Void> routed(String topic, Predicate<TopicRoute> wanted) {
         return routed(topic, wanted, link.nanoTime() + ROUTE_PATIENCE.toNanos());
     }
 
-    private CompletableFuture<Void> routed(String topic, Predicate<Route> wanted, long deadlineNanos) {
+    private CompletableFuture<Void> routed(String topic, Predicate<TopicRoute> wanted, long deadlineNanos) {
         return link.routes()
                 .lookUp(topic, Duration.ofNanos(deadlineNanos - link.nanoTime()))
                 .handle((route, notYet) -> Optional.ofNullable(route).filter(wanted))

@@ -32,7 +32,7 @@ public final class ClientIdentity {
     private static final String IN_ORDER = "JAVA";
 
     /** The language header of a client that gets one message per message group, from many groups at once. */
-    private static final String SIDE_BY_SIDE = "ARGOSY";
+    private static final String CONCURRENT = "ARGOSY";
 
     private final String clientId;
     private final String language;
@@ -54,8 +54,8 @@ public final class ClientIdentity {
     }
 
     /** Returns the identity of a consumer that processes all messages of a response concurrently. */
-    public static ClientIdentity sideBySide(String clientId, ClientSettings settings) {
-        return new ClientIdentity(clientId, SIDE_BY_SIDE, settings);
+    public static ClientIdentity concurrent(String clientId, ClientSettings settings) {
+        return new ClientIdentity(clientId, CONCURRENT, settings);
     }
 
     public String clientId() {

@@ -29,13 +29,13 @@ public final class ClusterLink implements AutoCloseable {
     private static final long BACKOFF_LAST_MILLIS = 200;
 
     private final ClientSettings settings;
-    private final Timing timing;
+    private final ClientScheduler timing;
     private final RandomGenerator random;
-    private final Connections connections;
-    private final Leaders leaders;
-    private final Routes routes;
-    private final StaleRoutes staleRoutes = new StaleRoutes(this);
-    private final AtomicInteger anyoneRotor = new AtomicInteger();
+    private final ConnectionPool connections;
+    private final LeaderTracker leaders;
+    private final RouteCache routes;
+    private final StaleRouteRefresher staleRoutes = new StaleRouteRefresher(this);
+    private final AtomicInteger nextServer = new AtomicInteger();
     private volatile boolean closed;
 
     /**
@@ -43,13 +43,13 @@ public final class ClusterLink implements AutoCloseable {
      *
      * @param identity the identity for route and leader lookups; producers and consumers have their own
      */
-    public ClusterLink(ClientSettings settings, ClientIdentity identity, Surroundings surroundings) {
+    public ClusterLink(ClientSettings settings, ClientIdentity identity, ClientEnvironment surroundings) {
         this.settings = settings;
         this.timing = surroundings.timing();
         this.random = surroundings.random();
-        this.connections = new Connections(surroundings.dialer(), this::connectionLost);
-        this.leaders = new Leaders(this, identity);
-        this.routes = new Routes(this, identity, leaders::learnReplicas);
+        this.connections = new ConnectionPool(surroundings.dialer(), this::connectionLost);
+        this.leaders = new LeaderTracker(this, identity);
+        this.routes = new RouteCache(this, identity, leaders::learnReplicas);
         every(Duration.ofSeconds(1), connections::retryBroken);
     }
 
@@ -57,7 +57,7 @@ public final class ClusterLink implements AutoCloseable {
         return settings;
     }
 
-    Connections connections() {
+    ConnectionPool connections() {
         return connections;
     }
 
@@ -125,14 +125,14 @@ public final class ClusterLink implements AutoCloseable {
      * @param reply the callback, which is invoked exactly once, after this method has returned
      */
     public <Q, R> void call(
-            Target target,
+            RequestTarget target,
             MethodDescriptor<Q, R> method,
             Q request,
             ClientIdentity caller,
             String what,
             long deadlineNanos,
             Function<R, io.argosy.proto.v2.Status> status,
-            Reply<R> reply) {
+            ResponseCallback<R> reply) {
         new FailoverCall<>(
                         this,
                         new FailoverCall.Spec<>(target, method, request, caller, what, status),
@@ -142,8 +142,8 @@ public final class ClusterLink implements AutoCloseable {
     }
 
     /** Like {@link #call}, but returns a future that fails for any status other than OK and MULTIPLE_RESULTS. */
-    public <Q, R> CompletableFuture<R> ask(
-            Target target,
+    public <Q, R> CompletableFuture<R> request(
+            RequestTarget target,
             MethodDescriptor<Q, R> method,
             Q request,
             ClientIdentity caller,
@@ -151,16 +151,16 @@ public final class ClusterLink implements AutoCloseable {
             Duration timeout,
             Function<R, io.argosy.proto.v2.Status> status) {
         CompletableFuture<R> result = new CompletableFuture<>();
-        call(target, method, request, caller, what, nanoTime() + timeout.toNanos(), status, new Reply<R>() {
+        call(target, method, request, caller, what, nanoTime() + timeout.toNanos(), status, new ResponseCallback<R>() {
             private boolean unknownOutcome;
 
             @Override
-            public void mayBeDone() {
+            public void onUnknownOutcome() {
                 unknownOutcome = true;
             }
 
             @Override
-            public void answered(R answer) {
+            public void onResponse(R answer) {
                 io.argosy.proto.v2.Status said = status.apply(answer);
                 if (StatusCodes.isSuccess(said.getCode())) {
                     result.complete(answer);
@@ -181,22 +181,23 @@ public final class ClusterLink implements AutoCloseable {
     CallFailure notReachable(HostPort server, io.grpc.Status status) {
         boolean given = settings.accessPoints().contains(server);
         return new CallFailure(
-                CallFailure.Kind.NOT_REACHABLE, 0, Explain.transport(server, status, settings.tls(), given));
+                CallFailure.Kind.NOT_REACHABLE, 0, ErrorExplanations.transport(server, status, settings.tls(), given));
     }
 
     // --- Server selection.
 
     /** Returns the server for the next attempt, or empty if all were tried. */
-    Optional<HostPort> pick(Target target, Set<HostPort> tried) {
-        if (target instanceof Target.Group wanted) {
+    Optional<HostPort> pick(RequestTarget target, Set<HostPort> tried) {
+        if (target instanceof RequestTarget.Group wanted) {
             return leaders.pick(wanted.name(), tried);
         }
-        Optional<HostPort> accessPoint = ReplicaGroup.pick(settings.accessPoints(), anyoneRotor, tried, connections);
+        Optional<HostPort> accessPoint =
+                BrokerGroupReplicas.pick(settings.accessPoints(), nextServer, tried, connections);
         if (accessPoint.isPresent() && !connections.isBroken(accessPoint.get())) {
             return accessPoint;
         }
         List<HostPort> known = new ArrayList<>(leaders.knownReplicas());
-        Optional<HostPort> replica = ReplicaGroup.pick(known, anyoneRotor, tried, connections);
+        Optional<HostPort> replica = BrokerGroupReplicas.pick(known, nextServer, tried, connections);
         return replica.isPresent() ? replica : accessPoint;
     }
 
@@ -232,20 +233,20 @@ public final class ClusterLink implements AutoCloseable {
     }
 
     /** Stops preferring a failed or unresponsive server, until a server reports it as the leader again. */
-    void distrust(Target target, HostPort server) {
-        if (target instanceof Target.Group wanted) {
+    void distrust(RequestTarget target, HostPort server) {
+        if (target instanceof RequestTarget.Group wanted) {
             leaders.distrust(wanted.name(), server);
         }
     }
 
     /** Rechecks the leader after a server returned a retryable error, which may mean that there is no leader. */
-    void doubtLeader(Target target) {
-        if (target instanceof Target.Group wanted) {
-            leaders.doubt(wanted.name());
+    void recheckLeader(RequestTarget target) {
+        if (target instanceof RequestTarget.Group wanted) {
+            leaders.recheck(wanted.name());
         }
     }
 
-    SilenceWatch silence() {
+    UnresponsiveLeaderDetector silence() {
         return leaders.silence();
     }
 
@@ -259,7 +260,7 @@ public final class ClusterLink implements AutoCloseable {
     }
 
     private CompletableFuture<DescribeClusterResponse> describeCluster(Set<HostPort> tried, long deadlineNanos) {
-        HostPort server = pick(Target.ANYONE, tried).orElseThrow();
+        HostPort server = pick(RequestTarget.ANYONE, tried).orElseThrow();
         tried.add(server);
         Set<HostPort> others = leaders.knownReplicas();
         others.addAll(settings.accessPoints());
@@ -267,18 +268,19 @@ public final class ClusterLink implements AutoCloseable {
         long leftNanos = deadlineNanos - nanoTime();
         Duration share = Duration.ofNanos(Math.max(1_000_000, leftNanos / (1 + others.size())));
         return leaders.describe(server, share)
-                .exceptionallyCompose(failure -> pick(Target.ANYONE, tried).isPresent() && !closed
-                        ? describeCluster(tried, deadlineNanos)
-                        : CompletableFuture.failedFuture(failure));
+                .exceptionallyCompose(
+                        failure -> pick(RequestTarget.ANYONE, tried).isPresent() && !closed
+                                ? describeCluster(tried, deadlineNanos)
+                                : CompletableFuture.failedFuture(failure));
     }
 
     /**
      * Returns all broker groups and starts tracking them, so that requests can also go to groups that host none of this
      * client's topics.
      */
-    CompletableFuture<List<GroupView>> meetGroups(Duration timeout) {
+    CompletableFuture<List<GroupView>> discoverGroups(Duration timeout) {
         return describeCluster(timeout).thenApply(cluster -> {
-            leaders.meet(cluster);
+            leaders.track(cluster);
             return cluster.getGroupsList();
         });
     }
@@ -286,16 +288,16 @@ public final class ClusterLink implements AutoCloseable {
     // --- Routes.
 
     /** Returns the topic's route, which is then cached and refreshed every 30 s. Fails with a {@link CallFailure}. */
-    public CompletableFuture<Route> route(String topic, Duration timeout) {
+    public CompletableFuture<TopicRoute> route(String topic, Duration timeout) {
         return routes.route(topic, timeout);
     }
 
     /** Adds a listener that gets every fetched route on a network thread. An unchanged route is the same object. */
-    public void onRoute(Consumer<Route> listener) {
+    public void onRoute(Consumer<TopicRoute> listener) {
         routes.listen(listener);
     }
 
-    public void removeRouteListener(Consumer<Route> listener) {
+    public void removeRouteListener(Consumer<TopicRoute> listener) {
         routes.stopListening(listener);
     }
 
@@ -304,11 +306,11 @@ public final class ClusterLink implements AutoCloseable {
         routes.refresh(topic);
     }
 
-    public StaleRoutes staleRoutes() {
+    public StaleRouteRefresher staleRoutes() {
         return staleRoutes;
     }
 
-    Routes routes() {
+    RouteCache routes() {
         return routes;
     }
 

@@ -25,7 +25,7 @@ final class FailoverCall<Q, R> {
      * @param status extracts the status from a response
      */
     record Spec<Q, R>(
-            Target target,
+            RequestTarget target,
             MethodDescriptor<Q, R> method,
             Q request,
             ClientIdentity identity,
@@ -35,13 +35,13 @@ final class FailoverCall<Q, R> {
     private final ClusterLink link;
     private final Spec<Q, R> spec;
     private final long deadlineNanos;
-    private final Reply<R> reply;
+    private final ResponseCallback<R> reply;
     private final Set<HostPort> tried = new HashSet<>(4);
     private int round;
     private boolean maybeDone;
     private @Nullable CallFailure last;
 
-    FailoverCall(ClusterLink link, Spec<Q, R> spec, long deadlineNanos, Reply<R> reply) {
+    FailoverCall(ClusterLink link, Spec<Q, R> spec, long deadlineNanos, ResponseCallback<R> reply) {
         this.link = link;
         this.spec = spec;
         this.deadlineNanos = deadlineNanos;
@@ -52,9 +52,9 @@ final class FailoverCall<Q, R> {
         long leftNanos = deadlineNanos - link.nanoTime();
         if (link.isClosed()) {
             fail(new CallFailure(Kind.CLOSED, 0, spec.what + " ended: the client was closed"));
-        } else if (leftNanos <= 0 || reply.givesUp()) {
+        } else if (leftNanos <= 0 || reply.isAbandoned()) {
             fail(CallFailure.expired(
-                    spec.what, maybeDone && spec.target instanceof Target.Group, last, "no server was known"));
+                    spec.what, maybeDone && spec.target instanceof RequestTarget.Group, last, "no server was known"));
         } else {
             Optional<HostPort> server = link.pick(spec.target, tried);
             if (server.isPresent()) {
@@ -64,12 +64,12 @@ final class FailoverCall<Q, R> {
                 new Attempt(server.get(), left.compareTo(patience) < 0 ? left : patience).start();
             } else {
                 tried.clear();
-                later();
+                retryLater();
             }
         }
     }
 
-    private void later() {
+    private void retryLater() {
         long leftNanos = Math.max(0, deadlineNanos - link.nanoTime());
         link.later(Math.min(leftNanos, link.backoffMillis(round++) * 1_000_000), this::attempt);
     }
@@ -81,48 +81,48 @@ final class FailoverCall<Q, R> {
 
     private void mayBeDone() {
         maybeDone = true;
-        reply.mayBeDone();
+        reply.onUnknownOutcome();
     }
 
-    private final class Attempt implements Call.User<R> {
+    private final class Attempt implements GrpcCall.Listener<R> {
         private final HostPort server;
-        private final Call<Q, R> call;
-        private Optional<SilenceWatch.Open> watched = Optional.empty();
-        private @Nullable R answer;
+        private final GrpcCall<Q, R> call;
+        private Optional<UnresponsiveLeaderDetector.WatchedCall> watched = Optional.empty();
+        private @Nullable R response;
 
         Attempt(HostPort server, Duration patience) {
             this.server = server;
-            this.call = new Call<>(
-                    link, new Call.Spec<>(server, spec.method, link.endingAfter(patience), spec.identity), this);
+            this.call = new GrpcCall<>(
+                    link, new GrpcCall.Spec<>(server, spec.method, link.endingAfter(patience), spec.identity), this);
         }
 
         void start() {
-            if (spec.target instanceof Target.Group group) {
-                watched = Optional.of(link.silence().began(group.name(), server, this::leave));
+            if (spec.target instanceof RequestTarget.Group group) {
+                watched = Optional.of(link.silence().began(group.name(), server, this::abandon));
             }
-            call.ask(spec.request);
+            call.sendOnce(spec.request);
         }
 
         /** Abandons this attempt, because the server is unresponsive and another replica has become the leader. */
-        private void leave() {
+        private void abandon() {
             call.end(Status.CANCELLED.withDescription("another replica is the leader"));
         }
 
         @Override
-        public void answered(R message) {
-            answer = message;
+        public void onResponse(R message) {
+            response = message;
         }
 
         @Override
         public void ended(Status status) {
             watched.ifPresent(link.silence()::ended);
-            if (status.isOk() && answer != null) {
-                link.silence().heard(server);
-                judge(answer);
+            if (status.isOk() && response != null) {
+                link.silence().recordResponse(server);
+                handleResponse(response);
             } else if (status.getCode() == Status.Code.UNAUTHENTICATED) {
-                refuse(Code.UNAUTHORIZED, status);
+                reject(Code.UNAUTHORIZED, status);
             } else if (status.getCode() == Status.Code.PERMISSION_DENIED) {
-                refuse(Code.FORBIDDEN, status);
+                reject(Code.FORBIDDEN, status);
             } else {
                 broken(status);
             }
@@ -131,27 +131,27 @@ final class FailoverCall<Q, R> {
         /**
          * Fails the call. Admin RPCs are rejected with a gRPC status, which does not mean that the server is unhealthy.
          */
-        private void refuse(Code code, Status status) {
+        private void reject(Code code, Status status) {
             fail(new CallFailure(
                     Kind.REFUSED,
                     code.getNumber(),
                     spec.what + " was rejected by " + server + ": " + code + " (" + status.getDescription() + ")"));
         }
 
-        private void judge(R message) {
+        private void handleResponse(R message) {
             io.argosy.proto.v2.Status status = spec.status.apply(message);
             Code code = status.getCode();
             if (!StatusCodes.isRetryable(code)) {
-                reply.answered(message);
+                reply.onResponse(message);
                 return;
             }
             if (StatusCodes.isUnknownOutcome(code)) {
                 mayBeDone();
             }
             last = StatusCodes.failure(status, spec.what);
-            link.doubtLeader(spec.target);
+            link.recheckLeader(spec.target);
             tried.clear();
-            later();
+            retryLater();
         }
 
         private void broken(Status status) {
@@ -165,10 +165,10 @@ final class FailoverCall<Q, R> {
             switch (status.getCode()) {
                 case UNIMPLEMENTED, INVALID_ARGUMENT ->
                     fail(new CallFailure(Kind.REFUSED, 0, spec.what + " was rejected: " + last.getMessage()));
-                case RESOURCE_EXHAUSTED -> later();
+                case RESOURCE_EXHAUSTED -> retryLater();
                 default -> {
                     // The request may already have been sent when the connection failed or the attempt timed out.
-                    if (!Explain.neverConnected(status)) {
+                    if (!ErrorExplanations.neverConnected(status)) {
                         mayBeDone();
                     }
                     attempt();

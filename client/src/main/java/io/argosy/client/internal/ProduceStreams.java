@@ -4,10 +4,10 @@ import io.argosy.client.internal.CallFailure.Kind;
 import io.argosy.proto.v1.ProduceOutcome;
 import io.argosy.proto.v1.ProduceResponse;
 import io.argosy.proto.v2.Code;
-import io.argosy.wire.batch.CompactBatchBuilder.Sealed;
-import io.argosy.wire.bulk.BatchIn;
-import io.argosy.wire.bulk.BatchOut;
-import io.argosy.wire.bulk.BulkMethods;
+import io.argosy.wire.batch.CompactBatchBuilder.SealedBatch;
+import io.argosy.wire.bulk.BulkRpcDescriptors;
+import io.argosy.wire.bulk.InboundProduceRequest;
+import io.argosy.wire.bulk.OutboundProduceRequest;
 import io.grpc.CallOptions;
 import io.grpc.Status;
 import java.util.ArrayList;
@@ -30,31 +30,31 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>{@link #open} owns each batch from {@link #send} until its outcome; streams only carry batches. A batch that is on
  * no stream waits in that set for its next attempt, so detaching it from a stream is enough to have it resent, and
- * {@link #look} sees every batch. All decisions are made under the lock. It is safe to use a {@link Call} there,
+ * {@link #checkBatches} sees every batch. All decisions are made under the lock. It is safe to use a {@link GrpcCall} there,
  * because its methods run no callbacks. Outcomes are reported outside the lock.
  */
 public final class ProduceStreams implements AutoCloseable {
 
     /** The interval at which batches in flight are checked. No timer runs while there are none. */
-    private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+    private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     private final ClusterLink link;
     private final ClientIdentity identity;
-    private final Sweep sweep;
+    private final RecurringCheck sweep;
 
     // Guarded by this.
-    private final Set<Delivery> open = new LinkedHashSet<>();
+    private final Set<PendingBatch> open = new LinkedHashSet<>();
     private final Map<HostPort, Stream> streams = new HashMap<>();
     private boolean closed;
 
     public ProduceStreams(ClusterLink link, ClientIdentity identity) {
         this.link = link;
         this.identity = identity;
-        this.sweep = new Sweep(link, this::look);
+        this.sweep = new RecurringCheck(link, this::checkBatches);
     }
 
     /** Receives a batch's single outcome, on a network thread or the timer thread, never inside a caller's call. */
-    public interface Outcome {
+    public interface BatchCallback {
 
         /**
          * Called when the batch is stored.
@@ -75,7 +75,7 @@ public final class ProduceStreams implements AutoCloseable {
         void failed(CallFailure failure);
 
         /** Returns whether the batch should fail as if it had timed out. Polled periodically with the lock held. */
-        default boolean givesUp() {
+        default boolean isAbandoned() {
             return false;
         }
     }
@@ -86,19 +86,20 @@ public final class ProduceStreams implements AutoCloseable {
      * @param batch seals the batch; called once, inside {@link #send}, and the batch fails if it throws
      * @param deadlineNanos the deadline, in the time of {@link ClusterLink#nanoTime}
      */
-    public record Parcel(Queue queue, Supplier<Sealed> batch, long deadlineNanos, Outcome outcome) {}
+    public record OutgoingBatch(
+            RouteQueue queue, Supplier<SealedBatch> batch, long deadlineNanos, BatchCallback outcome) {}
 
     /**
      * Sends batches in one request. Each batch that needs a retry is resent on its own.
      *
-     * @param together 1 to {@link BatchIn#BATCHES_MAX} batches for queues of one topic in one broker group
+     * @param together 1 to {@link InboundProduceRequest#BATCHES_MAX} batches for queues of one topic in one broker group
      */
-    public void send(List<Parcel> together) {
+    public void send(List<OutgoingBatch> together) {
         long now = link.nanoTime();
-        List<Delivery> deliveries = new ArrayList<>(together.size());
-        for (Parcel parcel : together) {
+        List<PendingBatch> deliveries = new ArrayList<>(together.size());
+        for (OutgoingBatch parcel : together) {
             try {
-                deliveries.add(new Delivery(parcel, parcel.batch.get(), now));
+                deliveries.add(new PendingBatch(parcel, parcel.batch.get(), now));
             } catch (RuntimeException | LinkageError e) {
                 // Compression may need a library that is not on the class path.
                 CallFailure failure = new CallFailure(
@@ -118,7 +119,7 @@ public final class ProduceStreams implements AutoCloseable {
                 dispatch(deliveries);
             }
         }
-        sweep.within(link.isClosed() ? 0 : LOOK_NANOS);
+        sweep.within(link.isClosed() ? 0 : CHECK_NANOS);
     }
 
     /** Closes the streams once the batches in flight have their outcomes. */
@@ -130,15 +131,15 @@ public final class ProduceStreams implements AutoCloseable {
 
     private void finishIfOver() {
         if (closed && open.isEmpty()) {
-            streams.values().forEach(stream -> stream.call.finish());
+            streams.values().forEach(stream -> stream.call.halfClose());
         }
     }
 
     /** A batch that has no outcome yet. Guarded by the lock of the enclosing class. */
-    private static final class Delivery {
-        private final Parcel parcel;
-        private final Sealed batch;
-        private final Target.Group target;
+    private static final class PendingBatch {
+        private final OutgoingBatch parcel;
+        private final SealedBatch batch;
+        private final RequestTarget.Group target;
         private final Set<HostPort> tried = new HashSet<>(4);
         private int attempts;
         private int round;
@@ -154,10 +155,10 @@ public final class ProduceStreams implements AutoCloseable {
         private long sentNanos;
         private long dueNanos;
 
-        Delivery(Parcel parcel, Sealed batch, long nowNanos) {
+        PendingBatch(OutgoingBatch parcel, SealedBatch batch, long nowNanos) {
             this.parcel = parcel;
             this.batch = batch;
-            this.target = new Target.Group(parcel.queue.group());
+            this.target = new RequestTarget.Group(parcel.queue.group());
             this.dueNanos = nowNanos;
         }
 
@@ -169,21 +170,21 @@ public final class ProduceStreams implements AutoCloseable {
     // --- Called with the lock held.
 
     /** Sends waiting batches of one broker group to a server, or backs off if all servers were tried. */
-    private void dispatch(List<Delivery> together) {
-        Delivery first = together.get(0);
+    private void dispatch(List<PendingBatch> together) {
+        PendingBatch first = together.get(0);
         Optional<HostPort> server = link.pick(first.target, first.tried);
         if (server.isPresent()) {
-            carry(server.get(), together);
+            sendTo(server.get(), together);
         } else {
-            together.forEach(this::waitLonger);
+            together.forEach(this::backOff);
         }
     }
 
-    private void carry(HostPort server, List<Delivery> together) {
-        streams.computeIfAbsent(server, Stream::new).carry(together);
+    private void sendTo(HostPort server, List<PendingBatch> together) {
+        streams.computeIfAbsent(server, Stream::new).sendBatch(together);
     }
 
-    private void waitLonger(Delivery delivery) {
+    private void backOff(PendingBatch delivery) {
         delivery.tried.clear();
         long waitNanos = TimeUnit.MILLISECONDS.toNanos(link.backoffMillis(delivery.round++));
         delivery.dueNanos = link.nanoTime() + waitNanos;
@@ -191,9 +192,9 @@ public final class ProduceStreams implements AutoCloseable {
     }
 
     /** Takes the batch off its stream and removes it. The caller must report the outcome, because no other code can. */
-    private Outcome settle(Delivery delivery) {
+    private BatchCallback settle(PendingBatch delivery) {
         if (delivery.stream != null) {
-            delivery.stream.putDown(delivery);
+            delivery.stream.detach(delivery);
         }
         if (!open.remove(delivery)) {
             throw new IllegalStateException("a batch has two outcomes");
@@ -203,23 +204,23 @@ public final class ProduceStreams implements AutoCloseable {
     }
 
     /** Removes the batch, and reports its failure asynchronously on the timer thread. */
-    private void fail(Delivery delivery, CallFailure failure) {
-        Outcome outcome = settle(delivery);
+    private void fail(PendingBatch delivery, CallFailure failure) {
+        BatchCallback outcome = settle(delivery);
         link.later(0, () -> outcome.failed(failure));
     }
 
     // --- Events.
 
     /** Fails expired batches, resends those that are due, and closes streams whose server is unresponsive. */
-    private synchronized long look() {
+    private synchronized long checkBatches() {
         long now = link.nanoTime();
         long patienceNanos = link.settings().requestTimeout().toNanos();
-        List<Delivery> due = new ArrayList<>();
-        long nextNanos = LOOK_NANOS;
-        for (Delivery delivery : List.copyOf(open)) {
+        List<PendingBatch> due = new ArrayList<>();
+        long nextNanos = CHECK_NANOS;
+        for (PendingBatch delivery : List.copyOf(open)) {
             if (link.isClosed()) {
                 fail(delivery, new CallFailure(Kind.CLOSED, 0, delivery.what() + " ended: the client was closed"));
-            } else if (now - delivery.parcel.deadlineNanos >= 0 || delivery.parcel.outcome.givesUp()) {
+            } else if (now - delivery.parcel.deadlineNanos >= 0 || delivery.parcel.outcome.isAbandoned()) {
                 delivery.maybeDone |= delivery.stream != null;
                 fail(
                         delivery,
@@ -231,12 +232,12 @@ public final class ProduceStreams implements AutoCloseable {
             }
         }
         for (Stream stream : streams.values()) {
-            if (stream.isSilent(now, patienceNanos)) {
+            if (stream.isUnresponsive(now, patienceNanos)) {
                 stream.call.end(Status.DEADLINE_EXCEEDED.withDescription("no response in time"));
             }
         }
         due.forEach(delivery -> dispatch(List.of(delivery)));
-        return open.isEmpty() ? Sweep.NEVER : nextNanos;
+        return open.isEmpty() ? RecurringCheck.NEVER : nextNanos;
     }
 
     /**
@@ -244,20 +245,20 @@ public final class ProduceStreams implements AutoCloseable {
      *
      * @param stored the list to which the batch's callback is added if the batch is stored
      */
-    private Optional<Runnable> answered(Stream stream, ProduceOutcome answer, List<Outcome> stored) {
-        Delivery delivery = stream.underWay.get(answer.getCorrelation());
+    private Optional<Runnable> answered(Stream stream, ProduceOutcome answer, List<BatchCallback> stored) {
+        PendingBatch delivery = stream.inFlight.get(answer.getCorrelation());
         if (delivery != null) {
-            stream.putDown(delivery);
+            stream.detach(delivery);
         }
-        stream.heard();
+        stream.recordResponse();
         if (delivery == null) {
             return Optional.empty(); // The batch has already timed out.
         }
         if (answer.getCode() == Code.OK_VALUE) {
             boolean untouched = delivery.attempts == 1;
-            Outcome outcome = settle(delivery);
+            BatchCallback outcome = settle(delivery);
             stored.add(outcome);
-            Queue queue = delivery.parcel.queue;
+            RouteQueue queue = delivery.parcel.queue;
             return Optional.of(() -> {
                 if (answer.getQueueCount() > 0) {
                     link.routes().hasQueues(queue.topic(), queue.group(), answer.getQueueCount());
@@ -271,121 +272,124 @@ public final class ProduceStreams implements AutoCloseable {
                 .build();
         CallFailure failure = StatusCodes.failure(status, delivery.what());
         if (!StatusCodes.isRetryable(status.getCode())) {
-            Outcome outcome = settle(delivery);
+            BatchCallback outcome = settle(delivery);
             CallFailure rejection = failure.following(delivery.maybeDone);
             return Optional.of(() -> outcome.failed(rejection));
         }
         delivery.maybeDone |= StatusCodes.isUnknownOutcome(status.getCode());
         delivery.last = failure;
-        link.doubtLeader(delivery.target);
+        link.recheckLeader(delivery.target);
         Optional<HostPort> leader =
                 answer.getLeader().isEmpty() ? Optional.empty() : Optional.of(HostPort.parse(answer.getLeader()));
         if (leader.isPresent() && !delivery.tried.contains(leader.get())) {
-            carry(leader.get(), List.of(delivery));
+            sendTo(leader.get(), List.of(delivery));
         } else {
-            waitLonger(delivery);
+            backOff(delivery);
         }
         return Optional.empty();
     }
 
     private synchronized void ended(Stream stream, Status status) {
         streams.remove(stream.server, stream);
-        stream.forgive();
-        List<Delivery> carried = List.copyOf(stream.underWay.values());
+        stream.stopWatching();
+        List<PendingBatch> carried = List.copyOf(stream.inFlight.values());
         carried.stream()
                 .map(delivery -> delivery.target)
                 .distinct()
                 .forEach(group -> link.distrust(group, stream.server));
         CallFailure why = link.notReachable(stream.server, status);
-        for (Delivery delivery : carried) {
-            stream.putDown(delivery);
+        for (PendingBatch delivery : carried) {
+            stream.detach(delivery);
             delivery.last = why;
             Kind ifRefused = delivery.maybeDone ? Kind.UNKNOWN_OUTCOME : Kind.REFUSED;
-            delivery.maybeDone |= !Explain.neverConnected(status);
+            delivery.maybeDone |= !ErrorExplanations.neverConnected(status);
             switch (status.getCode()) {
                 case UNIMPLEMENTED, UNAUTHENTICATED, PERMISSION_DENIED, INVALID_ARGUMENT ->
                     fail(
                             delivery,
                             new CallFailure(ifRefused, 0, delivery.what() + " was rejected: " + why.getMessage()));
-                case RESOURCE_EXHAUSTED -> waitLonger(delivery);
+                case RESOURCE_EXHAUSTED -> backOff(delivery);
                 default -> dispatch(List.of(delivery));
             }
         }
     }
 
     /** The stream to one server. It stays in {@link #streams} until it ends. Its fields are guarded by the lock. */
-    private final class Stream implements Call.User<ProduceResponse> {
+    private final class Stream implements GrpcCall.Listener<ProduceResponse> {
         private final HostPort server;
-        private final Call<BatchOut, ProduceResponse> call;
-        private final Map<Long, Delivery> underWay = new LinkedHashMap<>();
+        private final GrpcCall<OutboundProduceRequest, ProduceResponse> call;
+        private final Map<Long, PendingBatch> inFlight = new LinkedHashMap<>();
         private long correlations;
 
         /** Present while a response is outstanding, even for batches that have timed out in the meantime. */
-        private Optional<SilenceWatch.Open> owed = Optional.empty();
+        private Optional<UnresponsiveLeaderDetector.WatchedCall> owed = Optional.empty();
 
         private long owedSinceNanos;
 
         Stream(HostPort server) {
             this.server = server;
-            this.call = new Call<>(
-                    link, new Call.Spec<>(server, BulkMethods.PRODUCE_CLIENT, CallOptions.DEFAULT, identity), this);
+            this.call = new GrpcCall<>(
+                    link,
+                    new GrpcCall.Spec<>(server, BulkRpcDescriptors.PRODUCE_CLIENT, CallOptions.DEFAULT, identity),
+                    this);
             call.start(Integer.MAX_VALUE);
         }
 
-        void carry(List<Delivery> together) {
+        void sendBatch(List<PendingBatch> together) {
             long now = link.nanoTime();
             if (owed.isEmpty()) {
-                owed = Optional.of(link.silence().began(together.get(0).target.name(), server, this::leave));
+                owed = Optional.of(link.silence().began(together.get(0).target.name(), server, this::abandon));
                 owedSinceNanos = now;
             }
             long first = correlations + 1;
-            for (Delivery delivery : together) {
+            for (PendingBatch delivery : together) {
                 delivery.tried.add(server);
                 delivery.attempts++;
                 delivery.sentNanos = now;
                 delivery.stream = this;
                 delivery.correlation = ++correlations;
-                underWay.put(delivery.correlation, delivery);
+                inFlight.put(delivery.correlation, delivery);
             }
-            List<Sealed> batches =
+            List<SealedBatch> batches =
                     together.stream().map(delivery -> delivery.batch).toList();
-            call.send(new BatchOut(first, together.get(0).parcel.queue.topic(), batches));
+            call.send(new OutboundProduceRequest(
+                    first, together.get(0).parcel.queue.topic(), batches));
         }
 
-        void putDown(Delivery delivery) {
-            underWay.remove(delivery.correlation);
+        void detach(PendingBatch delivery) {
+            inFlight.remove(delivery.correlation);
             delivery.stream = null;
             delivery.dueNanos = link.nanoTime();
         }
 
-        void heard() {
+        void recordResponse() {
             owedSinceNanos = link.nanoTime();
-            if (underWay.isEmpty()) {
-                forgive();
+            if (inFlight.isEmpty()) {
+                stopWatching();
             }
         }
 
-        void forgive() {
+        void stopWatching() {
             owed.ifPresent(link.silence()::ended);
             owed = Optional.empty();
         }
 
         /** Returns whether one batch has exceeded the timeout, or the server has sent no response for that long. */
-        boolean isSilent(long now, long patienceNanos) {
+        boolean isUnresponsive(long now, long patienceNanos) {
             return (owed.isPresent() && now - owedSinceNanos >= patienceNanos)
-                    || underWay.values().stream().anyMatch(delivery -> now - delivery.sentNanos >= patienceNanos);
+                    || inFlight.values().stream().anyMatch(delivery -> now - delivery.sentNanos >= patienceNanos);
         }
 
         /** Abandons the stream, because the server is unresponsive and another replica has become the leader. */
-        private void leave() {
+        private void abandon() {
             call.end(Status.CANCELLED.withDescription("another replica is the leader"));
         }
 
         @Override
-        public void answered(ProduceResponse answer) {
-            link.silence().heard(server);
+        public void onResponse(ProduceResponse answer) {
+            link.silence().recordResponse(server);
             List<Runnable> reports = new ArrayList<>(answer.getOutcomesCount());
-            List<Outcome> stored = new ArrayList<>(answer.getOutcomesCount());
+            List<BatchCallback> stored = new ArrayList<>(answer.getOutcomesCount());
             try {
                 synchronized (ProduceStreams.this) {
                     for (ProduceOutcome outcome : answer.getOutcomesList()) {
@@ -396,7 +400,7 @@ public final class ProduceStreams implements AutoCloseable {
                 // Report even after a malformed outcome, because no other code knows the batches that were settled
                 // before it.
                 reports.forEach(Runnable::run);
-                stored.forEach(Outcome::responseEnded);
+                stored.forEach(BatchCallback::responseEnded);
             }
         }
 

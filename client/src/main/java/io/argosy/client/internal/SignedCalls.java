@@ -8,7 +8,7 @@ import io.grpc.stub.MetadataUtils;
 public final class SignedCalls {
 
     private final ClientIdentity identity;
-    private final Dialer dialer;
+    private final ChannelFactory dialer;
 
     /**
      * Loads the TLS configuration.
@@ -17,7 +17,7 @@ public final class SignedCalls {
      */
     public SignedCalls(String clientId, ClientSettings settings) {
         this.identity = new ClientIdentity(clientId, settings);
-        this.dialer = new NettyDialer(settings);
+        this.dialer = new NettyChannelFactory(settings);
     }
 
     /** Returns a new channel to the server. Each call on it needs a {@link #signature}. */

@@ -45,7 +45,7 @@ public final class StatusCodes {
         if (!status.getMessage().isEmpty() && !status.getMessage().equals(name)) {
             text.append(" (").append(status.getMessage()).append(')');
         }
-        String remedy = Explain.remedy(status.getCodeValue());
+        String remedy = ErrorExplanations.remedy(status.getCodeValue());
         if (!remedy.isEmpty()) {
             text.append("; ").append(remedy);
         }

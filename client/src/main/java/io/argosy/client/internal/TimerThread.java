@@ -10,7 +10,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The production scheduler, which uses the system's monotonic clock and one daemon thread. */
-final class TimerThread implements Timing {
+final class TimerThread implements ClientScheduler {
 
     private static final Logger log = LoggerFactory.getLogger(TimerThread.class);
 

@@ -9,10 +9,10 @@
  * <p>Invariants: a request is in flight to at most one replica at a time. It ends with exactly one response or failure,
  * no later than its deadline. A replica whose connection failed is not retried before the other replicas.
  *
- * <p>No request in flight can be forgotten. Only {@link io.argosy.client.internal.Call} uses gRPC's call objects, and
+ * <p>No request in flight can be forgotten. Only {@link io.argosy.client.internal.GrpcCall} uses gRPC's call objects, and
  * it reports each end exactly once. Requests on a long-lived stream belong to a table of pending work, which a
- * {@link io.argosy.client.internal.Sweep} checks while it is not empty. Time, connections and randomness come from
- * {@link io.argosy.client.internal.Surroundings}, so tests can run this package on one thread in virtual time.
+ * {@link io.argosy.client.internal.RecurringCheck} checks while it is not empty. Time, connections and randomness come from
+ * {@link io.argosy.client.internal.ClientEnvironment}, so tests can run this package on one thread in virtual time.
  */
 @NullMarked
 package io.argosy.client.internal;

@@ -3,10 +3,10 @@ package io.argosy.client.internal;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.client.internal.ProduceStreams.Parcel;
+import io.argosy.client.internal.ProduceStreams.OutgoingBatch;
 import io.argosy.wire.batch.CompactBatchBuilder;
-import io.argosy.wire.batch.CompactBatchBuilder.Labels;
-import io.argosy.wire.batch.CompactBatchBuilder.Sealed;
+import io.argosy.wire.batch.CompactBatchBuilder.HeaderFields;
+import io.argosy.wire.batch.CompactBatchBuilder.SealedBatch;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -20,25 +20,26 @@ final class ProduceStreamsTest {
     private final ProduceStreams streams = new ProduceStreams(world.link, world.identity);
     private final List<String> told = new ArrayList<>();
 
-    private Parcel parcel(int queue, Supplier<Sealed> batch) {
+    private OutgoingBatch parcel(int queue, Supplier<SealedBatch> batch) {
         long deadline = world.time.nanoTime() + Duration.ofSeconds(5).toNanos();
-        return new Parcel(new Queue("t", "g1", queue, true, true), batch, deadline, new ProduceStreams.Outcome() {
-            @Override
-            public void stored(long baseOffset, int topicId, boolean untouched) {
-                told.add(queue + " stored");
-            }
+        return new OutgoingBatch(
+                new RouteQueue("t", "g1", queue, true, true), batch, deadline, new ProduceStreams.BatchCallback() {
+                    @Override
+                    public void stored(long baseOffset, int topicId, boolean untouched) {
+                        told.add(queue + " stored");
+                    }
 
-            @Override
-            public void failed(CallFailure failure) {
-                told.add(queue + " " + failure.kind() + " " + failure.getMessage());
-            }
-        });
+                    @Override
+                    public void failed(CallFailure failure) {
+                        told.add(queue + " " + failure.kind() + " " + failure.getMessage());
+                    }
+                });
     }
 
-    private static Sealed batch(int queue) {
+    private static SealedBatch batch(int queue) {
         CompactBatchBuilder builder = new CompactBatchBuilder(new byte[16], "host");
         builder.add(ByteBuffer.wrap("hello".getBytes(UTF_8)));
-        return builder.seal(new Labels(queue, 7, 1, 1, 1, 1));
+        return builder.seal(new HeaderFields(queue, 7, 1, 1, 1, 1));
     }
 
     @Test

@@ -34,7 +34,7 @@ final class SimulatedLink {
                 Duration.ofSeconds(3),
                 InstantSource.system());
         identity = new ClientIdentity("test", settings);
-        link = new ClusterLink(settings, identity, new Surroundings(time, network, new Random(2)));
+        link = new ClusterLink(settings, identity, new ClientEnvironment(time, network, new Random(2)));
         time.await(link.route("t", Duration.ofSeconds(1)));
         time.pass(Duration.ofSeconds(1));
     }

@@ -6,7 +6,7 @@ import io.argosy.proto.v1.ProduceOutcome;
 import io.argosy.proto.v1.ProduceResponse;
 import io.argosy.proto.v2.Code;
 import io.argosy.wire.batch.CompactBatch;
-import io.argosy.wire.bulk.BatchIn;
+import io.argosy.wire.bulk.InboundProduceRequest;
 import io.grpc.Status;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Optional;
 
 /** A producer's stream, as a broker serves it. */
-final class ProduceService implements Incoming<BatchIn> {
+final class ProduceService implements Incoming<InboundProduceRequest> {
 
     /** For so long a replica keeps batches while it knows no leader. */
     private static final double HOLD_MILLIS = 2_500;
@@ -34,13 +34,13 @@ final class ProduceService implements Incoming<BatchIn> {
     }
 
     @Override
-    public void message(BatchIn request) {
+    public void message(InboundProduceRequest request) {
         underWay++;
         group.largestRequestBytes = Math.max(group.largestRequestBytes, request.bytes().length);
         take(request, HOLD_MILLIS);
     }
 
-    private void take(BatchIn request, double holdMillis) {
+    private void take(InboundProduceRequest request, double holdMillis) {
         if (group.leaderFor(id).isEmpty() && holdMillis > 0) {
             host.runAfter(50, () -> take(request, holdMillis - 50));
         } else {
@@ -49,7 +49,7 @@ final class ProduceService implements Incoming<BatchIn> {
         }
     }
 
-    private void decide(BatchIn request) {
+    private void decide(InboundProduceRequest request) {
         List<ProduceOutcome> outcomes = new ArrayList<>();
         for (int ordinal = 0; ordinal < request.batches().size(); ordinal++) {
             outcomes.add(decide(request, request.batches().get(ordinal))
@@ -61,7 +61,7 @@ final class ProduceService implements Incoming<BatchIn> {
         closeIfOver();
     }
 
-    private ProduceOutcome.Builder decide(BatchIn request, BatchIn.Place batch) {
+    private ProduceOutcome.Builder decide(InboundProduceRequest request, InboundProduceRequest.BatchRange batch) {
         Optional<Code> chosen = group.nextCode();
         if (chosen.isPresent()) {
             return refusal(chosen.get());

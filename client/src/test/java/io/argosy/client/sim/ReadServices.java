@@ -2,7 +2,7 @@ package io.argosy.client.sim;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Timestamp;
-import io.argosy.client.internal.Queue;
+import io.argosy.client.internal.RouteQueue;
 import io.argosy.client.sim.SimulatedHost.Incoming;
 import io.argosy.client.sim.SimulatedHost.Outgoing;
 import io.argosy.client.sim.StoredLog.Stored;
@@ -227,7 +227,7 @@ final class ReadServices {
 
     private static Message proto(String topic, int queueId, Stored stored) {
         return Message.newBuilder()
-                .setTopic(Queue.resource("", topic))
+                .setTopic(RouteQueue.resource("", topic))
                 .setBody(ByteString.copyFromUtf8(stored.body()))
                 .setSystemProperties(SystemProperties.newBuilder()
                         .setMessageId(stored.messageId())

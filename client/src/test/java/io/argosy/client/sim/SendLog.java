@@ -7,8 +7,8 @@ import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.SystemProperties;
 import io.argosy.wire.batch.BytesHash;
 import io.argosy.wire.batch.CompactBatch;
-import io.argosy.wire.batch.CompactCursor;
-import io.argosy.wire.batch.GroupQueues;
+import io.argosy.wire.batch.CompactBatchCursor;
+import io.argosy.wire.batch.MessageGroupPartitioner;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -67,7 +67,7 @@ public final class SendLog {
         List<Message> messages = messages(batch);
         for (Message message : messages) {
             int hash = BytesHash.ofTag(message.getSystemProperties().getMessageGroup());
-            if (GroupQueues.queueOf(hash, groupQueues) != batch.queueId()) {
+            if (MessageGroupPartitioner.queueOf(hash, groupQueues) != batch.queueId()) {
                 outcomes.put(producer, Code.ILLEGAL_MESSAGE_GROUP);
                 return Code.ILLEGAL_MESSAGE_GROUP;
             }
@@ -81,7 +81,7 @@ public final class SendLog {
     private static List<Message> messages(CompactBatch batch) {
         List<Message> messages = new ArrayList<>();
         ByteBuffer bodies = batch.openBodies().orElseThrow();
-        for (CompactCursor at = batch.cursor(); at.next(); ) {
+        for (CompactBatchCursor at = batch.cursor(); at.next(); ) {
             try {
                 messages.add(Message.newBuilder()
                         .setSystemProperties(

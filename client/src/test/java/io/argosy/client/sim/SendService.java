@@ -8,7 +8,7 @@ import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.SendMessageRequest;
 import io.argosy.proto.v2.SendMessageResponse;
 import io.argosy.proto.v2.SendResultEntry;
-import io.argosy.wire.batch.GroupQueues;
+import io.argosy.wire.batch.MessageGroupPartitioner;
 import io.grpc.Status;
 import java.util.Optional;
 
@@ -105,7 +105,7 @@ final class SendService implements Incoming<SendMessageRequest> {
                     .addVarint(group.sent.groupQueues())
                     .build();
             answer.setUnknownFields(UnknownFieldSet.newBuilder()
-                    .addField(GroupQueues.FIELD, told)
+                    .addField(MessageGroupPartitioner.FIELD, told)
                     .build());
         }
         return answer;

@@ -1,7 +1,7 @@
 package io.argosy.client.sim;
 
 import io.argosy.client.internal.HostPort;
-import io.argosy.client.internal.Queue;
+import io.argosy.client.internal.RouteQueue;
 import io.argosy.proto.v2.Address;
 import io.argosy.proto.v2.AddressScheme;
 import io.argosy.proto.v2.Broker;
@@ -83,7 +83,7 @@ public final class SimulatedCluster {
                             Address.newBuilder().setHost(host.address.host()).setPort(host.address.port())));
             for (int queue = 0; queue < queues; queue++) {
                 route.addMessageQueues(MessageQueue.newBuilder()
-                        .setTopic(Queue.resource("", request.getTopic().getName()))
+                        .setTopic(RouteQueue.resource("", request.getTopic().getName()))
                         .setId(queue)
                         .setPermission(leaving.contains(group) ? Permission.READ : Permission.READ_WRITE)
                         .setBroker(Broker.newBuilder().setName(group.name()).setEndpoints(endpoints)));

@@ -13,7 +13,7 @@ import io.argosy.proto.v2.HeartbeatResponse;
 import io.argosy.proto.v2.MessagingServiceGrpc;
 import io.argosy.proto.v2.NotifyClientTerminationResponse;
 import io.argosy.proto.v2.TelemetryCommand;
-import io.argosy.wire.bulk.BulkMethods;
+import io.argosy.wire.bulk.BulkRpcDescriptors;
 import io.argosy.wire.protocol.LeaseRenewal;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -203,7 +203,7 @@ public final class SimulatedGroup {
             }
         });
         host.serve(MessagingServiceGrpc.getSendMessageMethod(), answers -> new SendService(this, id, host, answers));
-        host.serve(BulkMethods.PRODUCE_SERVER, answers -> new ProduceService(this, id, host, answers));
+        host.serve(BulkRpcDescriptors.PRODUCE_SERVER, answers -> new ProduceService(this, id, host, answers));
         host.serveOne(CallsGrpc.getSendTogetherMethod(), this::sendTogether);
         new ReadServices(this, host).serve();
     }

@@ -1,6 +1,6 @@
 package io.argosy.client.sim;
 
-import io.argosy.client.internal.Dialer;
+import io.argosy.client.internal.ChannelFactory;
 import io.argosy.client.internal.HostPort;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.random.RandomGenerator;
 
 /** Hosts, and what the client's connections to them go through. */
-public final class SimulatedNetwork implements Dialer {
+public final class SimulatedNetwork implements ChannelFactory {
 
     final VirtualTime time;
     final RandomGenerator random;

@@ -3,7 +3,7 @@ package io.argosy.client.sim;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.argosy.wire.batch.CompactBatch;
-import io.argosy.wire.batch.CompactCursor;
+import io.argosy.wire.batch.CompactBatchCursor;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -33,7 +33,7 @@ public final class StoredLog {
 
     /** @return the offset of its first message; -1 if a newer batch of the producer was stored before */
     long store(String topic, ByteBuffer bytes) {
-        CompactBatch batch = ((CompactBatch.Checked.Sound) CompactBatch.check(bytes)).batch();
+        CompactBatch batch = ((CompactBatch.CheckResult.Valid) CompactBatch.check(bytes)).batch();
         String producer = batch.producer() + "/" + topic + "/" + batch.queueId();
         Newest newest = producers.get(producer);
         if (newest != null && batch.sequence() <= newest.sequence) {
@@ -43,7 +43,7 @@ public final class StoredLog {
         long base = queue.size();
         producers.put(producer, new Newest(batch.sequence(), base));
         ByteBuffer bodies = batch.openBodies().orElseThrow();
-        CompactCursor cursor = batch.cursor();
+        CompactBatchCursor cursor = batch.cursor();
         while (cursor.next()) {
             byte[] body = new byte[cursor.bodyLength()];
             bodies.get(cursor.bodyPosition(), body);

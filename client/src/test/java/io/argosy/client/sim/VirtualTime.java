@@ -1,6 +1,6 @@
 package io.argosy.client.sim;
 
-import io.argosy.client.internal.Timing;
+import io.argosy.client.internal.ClientScheduler;
 import io.grpc.Deadline;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -13,7 +13,7 @@ import java.util.function.BooleanSupplier;
  * Virtual time passes only while a thread waits. Tasks that are due at the same moment run in the order in which they
  * were scheduled.
  */
-public final class VirtualTime extends Deadline.Ticker implements Timing {
+public final class VirtualTime extends Deadline.Ticker implements ClientScheduler {
 
     private record Event(long atNanos, long order, Runnable task) implements Comparable<Event> {
         @Override

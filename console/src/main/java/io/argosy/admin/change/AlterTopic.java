@@ -1,19 +1,19 @@
 package io.argosy.admin.change;
 
 import io.argosy.admin.AdminClient;
+import io.argosy.admin.BrokerGroupFanOut;
+import io.argosy.admin.BrokerGroupFanOut.GroupResult;
 import io.argosy.admin.CommandFailure;
-import io.argosy.admin.EachBrokerGroup;
-import io.argosy.admin.EachBrokerGroup.Part;
 import io.argosy.admin.format.Durations;
-import io.argosy.admin.format.Words;
-import io.argosy.admin.query.Deleted;
-import io.argosy.admin.query.TopicPlaces;
+import io.argosy.admin.format.TextFormatting;
+import io.argosy.admin.query.DeletedResource;
+import io.argosy.admin.query.TopicByBrokerGroup;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.internal.admin.TopicChange;
 import io.argosy.proto.v1.AlterTopicRequest;
 import io.argosy.proto.v1.AlterTopicResponse;
 import io.argosy.proto.v1.TopicInfo;
-import io.argosy.wire.name.ShownName;
+import io.argosy.wire.name.ShellQuoting;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param addsQueues whether the queue count of the request is added to the current count
  */
-public record AlterTopic(AlterTopicRequest request, boolean addsQueues) implements Change {
+public record AlterTopic(AlterTopicRequest request, boolean addsQueues) implements ClusterChange {
 
     /**
      * Validates the options.
@@ -58,24 +58,25 @@ public record AlterTopic(AlterTopicRequest request, boolean addsQueues) implemen
     }
 
     @Override
-    public ChangeResult apply(AdminClient admin, EachBrokerGroup each) {
+    public ChangeResult apply(AdminClient admin, BrokerGroupFanOut each) {
         List<Group> groups = each.groups(admin);
         Map<Group, AlterTopicRequest> requests = groups.size() == 1 && !addsQueues
                 ? Map.of(groups.get(0), request)
                 : requests(places(admin, each, groups), request, addsQueues, System.currentTimeMillis());
-        List<Part<AlterTopicResponse>> answers = each.change(
+        List<GroupResult<AlterTopicResponse>> answers = each.change(
                 admin,
                 List.copyOf(requests.keySet()),
                 where -> admin.ask(where, stub -> stub.alterTopic(requests.get(where))));
-        TopicPlaces after = TopicPlaces.of(answers, AlterTopicResponse::getTopic);
+        TopicByBrokerGroup after = TopicByBrokerGroup.of(answers, AlterTopicResponse::getTopic);
         if (TopicChange.isCopied(request)) {
-            each.leaveTheSilentToCopy(after.newest().getChangedMillis());
+            each.deferUnreachable(after.newest().getChangedMillis());
         }
         return ChangeResult.of(
                 after,
                 request.getRetentionMillis() == 0
                         ? List.of()
-                        : retentionNote(answers.stream().map(Part::answer).toList()));
+                        : retentionNote(
+                                answers.stream().map(GroupResult::answer).toList()));
     }
 
     private List<String> retentionNote(List<AlterTopicResponse> answers) {
@@ -85,28 +86,28 @@ public record AlterTopic(AlterTopicRequest request, boolean addsQueues) implemen
                 .map(AlterTopicResponse::getTopic)
                 .filter(topic -> topic.getOldRetentionUntilMillis() != 0)
                 .min(Comparator.comparingLong(TopicInfo::getOldRetentionUntilMillis))
-                .map(topic -> Words.format(
+                .map(topic -> TextFormatting.format(
                         "note: the retention period of topic %s becomes %s at %s. Messages that will then be deleted: %,d;"
                                 + " to keep them, run 'argosy topic alter --retention %s %s'",
                         request.getName(),
                         Durations.format(topic.getRetentionMillis()),
-                        Deleted.time(topic.getOldRetentionUntilMillis()),
+                        DeletedResource.time(topic.getOldRetentionUntilMillis()),
                         tooOld,
                         Durations.format(topic.getOldRetentionMillis()),
-                        ShownName.last(request.getName())))
+                        ShellQuoting.quoteLast(request.getName())))
                 .stream()
                 .toList();
     }
 
-    private TopicPlaces places(AdminClient admin, EachBrokerGroup each, List<Group> groups) {
-        List<Part<TopicInfo>> places = each.look(
+    private TopicByBrokerGroup places(AdminClient admin, BrokerGroupFanOut each, List<Group> groups) {
+        List<GroupResult<TopicInfo>> places = each.query(
                 admin,
                 groups,
                 where -> admin.at(where).describeTopic(request.getName(), false).getTopic());
         if (!TopicChange.isCopied(request)) {
             each.requireAll("may have queues of topic " + request.getName() + ", so nothing was changed");
         }
-        return new TopicPlaces(places);
+        return new TopicByBrokerGroup(places);
     }
 
     /**
@@ -115,13 +116,13 @@ public record AlterTopic(AlterTopicRequest request, boolean addsQueues) implemen
      * @param more whether the queue count is added to the current count instead of replacing it
      */
     static Map<Group, AlterTopicRequest> requests(
-            TopicPlaces topic, AlterTopicRequest change, boolean more, long nowMillis) {
+            TopicByBrokerGroup topic, AlterTopicRequest change, boolean more, long nowMillis) {
         SortedMap<String, TopicInfo> places = new TreeMap<>();
         topic.parts().forEach(place -> places.put(place.group().name(), place.answer()));
         int queues = change.getQueueCount() + (more ? topic.queues() : 0);
         TopicChange whole =
                 new TopicChange(change.toBuilder().setQueueCount(queues).build(), places);
-        CommandFailure.refusedIf(whole.problem());
+        CommandFailure.rejectIf(whole.problem());
         Map<String, AlterTopicRequest> byName = whole.requests(nowMillis);
         Map<Group, AlterTopicRequest> requests = new LinkedHashMap<>();
         topic.groups().forEach(group -> requests.put(group, byName.get(group.name())));

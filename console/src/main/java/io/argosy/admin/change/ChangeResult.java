@@ -1,22 +1,23 @@
 package io.argosy.admin.change;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.argosy.admin.query.ListResult;
 import io.argosy.admin.query.ListTopics;
-import io.argosy.admin.query.Listing;
-import io.argosy.admin.query.Report;
-import io.argosy.admin.query.TopicPlaces;
+import io.argosy.admin.query.QueryResult;
+import io.argosy.admin.query.TopicByBrokerGroup;
 import java.util.List;
 import java.util.Optional;
 
 /**
- * The result of a {@link Change}.
+ * The result of a {@link ClusterChange}.
  *
  * @param summary the text for the operator; empty if the table says everything
  * @param table the rows to show below the summary
  * @param notes the notes and warnings to show after the result
  */
-public record ChangeResult(String kind, ObjectNode json, String summary, Optional<Listing<?>> table, List<String> notes)
-        implements Report {
+public record ChangeResult(
+        String kind, ObjectNode json, String summary, Optional<ListResult<?>> table, List<String> notes)
+        implements QueryResult {
 
     ChangeResult(String kind, ObjectNode json, String summary) {
         this(kind, json, summary, List.of());
@@ -26,9 +27,13 @@ public record ChangeResult(String kind, ObjectNode json, String summary, Optiona
         this(kind, json, summary, Optional.empty(), notes);
     }
 
-    static ChangeResult of(TopicPlaces topic, List<String> notes) {
+    static ChangeResult of(TopicByBrokerGroup topic, List<String> notes) {
         return new ChangeResult(
-                "Topic", topic.json(), "", Optional.of(new Listing<>("Topic", topic.rows(), ListTopics.FIELDS)), notes);
+                "Topic",
+                topic.json(),
+                "",
+                Optional.of(new ListResult<>("Topic", topic.rows(), ListTopics.FIELDS)),
+                notes);
     }
 
     /** Returns the summary and the table, with at most {@code width} characters in each line of the table. */

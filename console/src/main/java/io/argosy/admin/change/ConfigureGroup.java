@@ -2,14 +2,14 @@ package io.argosy.admin.change;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.argosy.admin.AdminClient;
+import io.argosy.admin.BrokerGroupFanOut;
+import io.argosy.admin.BrokerGroupFanOut.GroupResult;
 import io.argosy.admin.CommandFailure;
-import io.argosy.admin.EachBrokerGroup;
-import io.argosy.admin.EachBrokerGroup.Part;
 import io.argosy.admin.format.Durations;
-import io.argosy.admin.format.Json;
-import io.argosy.admin.query.GroupSettings;
+import io.argosy.admin.format.JsonDocuments;
+import io.argosy.admin.query.GroupSettingsFormat;
 import io.argosy.client.ClusterDescription.Group;
-import io.argosy.client.internal.admin.NewestSettings;
+import io.argosy.client.internal.admin.SettingsChangeRequests;
 import io.argosy.proto.v1.ConfigureGroupRequest;
 import io.argosy.proto.v1.GroupSettingsInfo;
 import java.time.Duration;
@@ -18,7 +18,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /** Creates, alters, pauses or resumes a consumer group. */
-public record ConfigureGroup(ConfigureGroupRequest request) implements Change {
+public record ConfigureGroup(ConfigureGroupRequest request) implements ClusterChange {
 
     private static final Duration KEEP_FILTERS_DEFAULT = Duration.ofDays(1);
 
@@ -33,23 +33,23 @@ public record ConfigureGroup(ConfigureGroupRequest request) implements Change {
     }
 
     @Override
-    public ChangeResult apply(AdminClient admin, EachBrokerGroup each) {
+    public ChangeResult apply(AdminClient admin, BrokerGroupFanOut each) {
         String name = request.getName();
-        List<Part<GroupSettingsInfo>> done = change(admin, each, each.groups(admin));
-        List<GroupSettingsInfo> results = done.stream().map(Part::answer).toList();
+        List<GroupResult<GroupSettingsInfo>> done = change(admin, each, each.groups(admin));
+        List<GroupSettingsInfo> results = done.stream().map(GroupResult::answer).toList();
         GroupSettingsInfo settings = results.get(0);
-        CommandFailure.refusedIf(
-                NewestSettings.ignoredIfAllFail(request, results),
+        CommandFailure.rejectIf(
+                SettingsChangeRequests.ignoredIfAllFail(request, results),
                 "some brokers are too old for --if-all-fail, so they applied only the other settings;"
                         + " upgrade those brokers");
-        CommandFailure.refusedIf(
-                NewestSettings.ignoredAckTimeout(request, results),
+        CommandFailure.rejectIf(
+                SettingsChangeRequests.ignoredAckTimeout(request, results),
                 "some brokers are too old for --ack-timeout, so they applied only the other settings;"
                         + " upgrade those brokers");
-        each.leaveTheSilentToCopy(settings.getOwn().getChangedMillis());
+        each.deferUnreachable(settings.getOwn().getChangedMillis());
         if (request.equals(
                 ConfigureGroupRequest.newBuilder().setName(name).setCreate(true).build())) {
-            each.doWithoutTheSilent(); // There are no settings to copy, and the first consumer creates the
+            each.ignoreUnreachable(); // There are no settings to copy, and the first consumer creates the
             // group in an unreachable broker group.
         }
         if (request.hasAttempts() || request.hasDelays() || request.hasIfAllFail()) {
@@ -58,14 +58,14 @@ public record ConfigureGroup(ConfigureGroupRequest request) implements Change {
         if (request.hasStartsAtEnd()) {
             each.say("note: --from has no effect on RocketMQ broadcast consumers, which use setConsumeFromWhere()");
         }
-        ObjectNode body = GroupSettings.FIELDS.into(
-                Json.object().put("name", name).put("brokerGroup", EachBrokerGroup.names(done)), settings);
+        ObjectNode body = GroupSettingsFormat.FIELDS.into(
+                JsonDocuments.object().put("name", name).put("brokerGroup", BrokerGroupFanOut.names(done)), settings);
         return new ChangeResult("ConsumerGroup", body, "group " + name + System.lineSeparator() + text(settings));
     }
 
-    private void warnIfAttemptsEndBeforeBackoff(EachBrokerGroup each, GroupSettingsInfo settings) {
+    private void warnIfAttemptsEndBeforeBackoff(BrokerGroupFanOut each, GroupSettingsInfo settings) {
         List<Long> delays = settings.getDelaysMillisList();
-        if (!GroupSettings.waits(settings) || delays.isEmpty()) {
+        if (!GroupSettingsFormat.backsOff(settings) || delays.isEmpty()) {
             return;
         }
         long totalMillis = IntStream.range(0, settings.getAttempts() - 1)
@@ -80,7 +80,7 @@ public record ConfigureGroup(ConfigureGroupRequest request) implements Change {
         }
     }
 
-    private List<Part<GroupSettingsInfo>> change(AdminClient admin, EachBrokerGroup each, List<Group> groups) {
+    private List<GroupResult<GroupSettingsInfo>> change(AdminClient admin, BrokerGroupFanOut each, List<Group> groups) {
         if (groups.size() == 1) {
             return each.change(
                     admin,
@@ -89,10 +89,10 @@ public record ConfigureGroup(ConfigureGroupRequest request) implements Change {
                             .getSettings());
         }
         String name = request.getName();
-        GroupPlaces places = GroupPlaces.of(admin, each, groups, name);
+        GroupSettingsByBrokerGroup places = GroupSettingsByBrokerGroup.of(admin, each, groups, name);
         boolean isThere = !places.having(true).isEmpty();
         if (request.getCreate()) {
-            CommandFailure.refusedIf(
+            CommandFailure.rejectIf(
                     isThere,
                     "consumer group " + name + " already exists; use 'argosy group alter' to change its settings");
         } else if (!isThere) {
@@ -124,13 +124,13 @@ public record ConfigureGroup(ConfigureGroupRequest request) implements Change {
         String delays = settings.getDelaysMillisList().stream()
                 .map(millis -> Durations.format(millis))
                 .collect(Collectors.joining(","));
-        String pause = GroupSettings.paused(settings)
-                .map(now -> System.lineSeparator() + "paused until " + GroupSettings.until(now)
+        String pause = GroupSettingsFormat.paused(settings)
+                .map(now -> System.lineSeparator() + "paused until " + GroupSettingsFormat.until(now)
                         + (now.getPauseReason().isEmpty() ? "" : ": " + now.getPauseReason()))
                 .orElse("");
         return settings.getAttempts() + " attempts, delays " + delays + ", new topics from "
                 + (settings.getStartsAtEnd() ? "latest" : "earliest") + kept(settings) + System.lineSeparator()
-                + (GroupSettings.waits(settings) ? "waits" : "keeps retrying") + " if everything fails"
+                + (GroupSettingsFormat.backsOff(settings) ? "waits" : "keeps retrying") + " if everything fails"
                 + ackTimeoutLine(settings)
                 + pause;
     }

@@ -1,10 +1,10 @@
 package io.argosy.admin.change;
 
 import io.argosy.admin.AdminClient;
+import io.argosy.admin.BrokerGroupFanOut;
+import io.argosy.admin.BrokerGroupFanOut.GroupResult;
 import io.argosy.admin.CommandFailure;
-import io.argosy.admin.EachBrokerGroup;
-import io.argosy.admin.EachBrokerGroup.Part;
-import io.argosy.admin.query.TopicPlaces;
+import io.argosy.admin.query.TopicByBrokerGroup;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.internal.admin.BrokerGroups;
 import io.argosy.client.internal.admin.TopicChange;
@@ -15,8 +15,8 @@ import io.argosy.proto.v1.CreateTopicResponse;
 import io.argosy.proto.v1.TopicInfo;
 import io.argosy.proto.v1.TopicType;
 import io.argosy.proto.v1.WhenFull;
-import io.argosy.wire.name.ShownName;
-import io.argosy.wire.route.Placement;
+import io.argosy.wire.name.ShellQuoting;
+import io.argosy.wire.route.TopicPlacementPolicy;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -31,7 +31,7 @@ public record CreateTopic(
         WhenFull whenFull,
         TopicType type,
         boolean ifNotExists)
-        implements Change {
+        implements ClusterChange {
 
     /** The brokers treat 0 as "use the default", which an operator who enters 0 does not mean. */
     public CreateTopic {
@@ -47,27 +47,27 @@ public record CreateTopic(
     }
 
     @Override
-    public ChangeResult apply(AdminClient admin, EachBrokerGroup each) {
+    public ChangeResult apply(AdminClient admin, BrokerGroupFanOut each) {
         List<Group> places = places(admin, each);
-        each.doWithoutTheSilent();
-        List<Integer> shares = Placement.shares(queues == null ? 0 : queues, places.size());
-        List<Part<CreateTopicResponse>> answers =
+        each.ignoreUnreachable();
+        List<Integer> shares = TopicPlacementPolicy.shares(queues == null ? 0 : queues, places.size());
+        List<GroupResult<CreateTopicResponse>> answers =
                 each.change(admin, places, where -> create(admin, where, shares.get(places.indexOf(where))));
-        TopicPlaces topic = TopicPlaces.of(answers, CreateTopicResponse::getTopic);
-        if (answers.stream().map(Part::answer).allMatch(this::isThereAsWanted)) {
+        TopicByBrokerGroup topic = TopicByBrokerGroup.of(answers, CreateTopicResponse::getTopic);
+        if (answers.stream().map(GroupResult::answer).allMatch(this::isThereAsWanted)) {
             if (queues != null && queues != topic.queues()) {
                 each.say("argosy: topic " + name + " already exists with " + topic.queues() + " queues, not " + queues);
             }
         } else {
-            for (Part<TopicInfo> part : topic.parts()) {
+            for (GroupResult<TopicInfo> part : topic.parts()) {
                 checkWhenFull(part.answer());
-                CommandFailure.refusedIf(
+                CommandFailure.rejectIf(
                         type == TopicType.TOPIC_TYPE_FIFO && part.answer().getType() != type,
                         "topic " + name
                                 + " was created as a normal topic instead of a FIFO topic, because the brokers run an older"
                                 + " version. Upgrade the brokers, then run 'argosy topic alter --type fifo "
-                                + ShownName.last(name) + "'");
-                NewTopic.awaitRoute(
+                                + ShellQuoting.quoteLast(name) + "'");
+                NewTopicRouting.awaitRoute(
                         admin.access(), name, part.group().name(), part.answer().getQueueCount());
             }
         }
@@ -78,33 +78,33 @@ public record CreateTopic(
      * Returns the broker groups that already host the topic, which will report that it exists. Otherwise selects
      * the broker groups for the new topic.
      */
-    private List<Group> places(AdminClient admin, EachBrokerGroup each) {
+    private List<Group> places(AdminClient admin, BrokerGroupFanOut each) {
         List<Group> candidates = each.groups(admin);
         int count = groups != null ? groups : each.isSelective() ? candidates.size() : 1;
         boolean fifo = type == TopicType.TOPIC_TYPE_FIFO;
-        CommandFailure.refusedIf(fifo && count > 1, "a topic of type fifo " + TopicChange.FIFO_IN_ONE);
+        CommandFailure.rejectIf(fifo && count > 1, "a topic of type fifo " + TopicChange.FIFO_IN_ONE);
         CommandFailure.usageIf(
                 queues != null && queues < count,
                 "--queues must be " + count + " or more, because each broker group needs at least one queue");
         if (candidates.size() == 1 && count == 1) {
             return candidates;
         }
-        List<Part<Optional<TopicInfo>>> found = each.look(admin, candidates, where -> find(admin, where, name));
+        List<GroupResult<Optional<TopicInfo>>> found = each.query(admin, candidates, where -> find(admin, where, name));
         if (found.stream().anyMatch(part -> part.answer().isPresent())) {
             return found.stream()
                     .filter(part -> part.answer().isPresent())
-                    .map(Part::group)
+                    .map(GroupResult::group)
                     .toList();
         }
-        List<Group> takers =
-                BrokerGroups.hostsFor(name, found.stream().map(Part::group).toList());
+        List<Group> takers = BrokerGroups.hostsFor(
+                name, found.stream().map(GroupResult::group).toList());
         if (fifo || takers.size() < count) {
             each.requireAll(
                     fifo
                             ? "may already have the topic, and a FIFO topic in two broker groups would lose its ordering"
                             : "too few other broker groups are available");
         }
-        CommandFailure.refusedIf(
+        CommandFailure.rejectIf(
                 takers.size() < count,
                 "topic " + name + " cannot span " + count + " broker groups: only " + takers.size()
                         + " can host it. Request fewer broker groups, or start more broker groups");
@@ -136,10 +136,10 @@ public record CreateTopic(
     /** Fails if the broker ignored the option. Older brokers create the topic without it. */
     private void checkWhenFull(TopicInfo topic) {
         if (whenFull == WhenFull.WHEN_FULL_REFUSE && topic.getWhenFull() != whenFull) {
-            throw CommandFailure.refused("topic " + topic.getName()
+            throw CommandFailure.rejected("topic " + topic.getName()
                     + " was created, but --when-full was ignored because the brokers run an older version. When"
                     + " the log is full, the topic deletes its oldest messages. Upgrade the brokers, then run"
-                    + " 'argosy topic alter --when-full refuse " + ShownName.last(topic.getName()) + "'");
+                    + " 'argosy topic alter --when-full refuse " + ShellQuoting.quoteLast(topic.getName()) + "'");
         }
     }
 }

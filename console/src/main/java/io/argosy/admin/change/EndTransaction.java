@@ -1,15 +1,15 @@
 package io.argosy.admin.change;
 
 import io.argosy.admin.AdminClient;
-import io.argosy.admin.EachBrokerGroup;
-import io.argosy.admin.format.Json;
+import io.argosy.admin.BrokerGroupFanOut;
+import io.argosy.admin.format.JsonDocuments;
 import io.argosy.proto.v1.FinishTransactionRequest;
 
 /** Commits or rolls back an open transaction. */
-public record EndTransaction(String id, boolean commit) implements Change {
+public record EndTransaction(String id, boolean commit) implements ClusterChange {
 
     @Override
-    public ChangeResult apply(AdminClient admin, EachBrokerGroup each) {
+    public ChangeResult apply(AdminClient admin, BrokerGroupFanOut each) {
         FinishTransactionRequest request = FinishTransactionRequest.newBuilder()
                 .setTransactionId(id)
                 .setCommit(commit)
@@ -17,6 +17,8 @@ public record EndTransaction(String id, boolean commit) implements Change {
         admin.ask(each.issuerOf(admin, id), stub -> stub.finishTransaction(request));
         String state = commit ? "committed" : "rolled back";
         return new ChangeResult(
-                "TransactionEnded", Json.object().put("transactionId", id).put("state", state), state + " " + id);
+                "TransactionEnded",
+                JsonDocuments.object().put("transactionId", id).put("state", state),
+                state + " " + id);
     }
 }

@@ -2,16 +2,16 @@ package io.argosy.admin.change;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.argosy.admin.AdminClient;
+import io.argosy.admin.BlockingDelays;
+import io.argosy.admin.BrokerGroupFanOut;
+import io.argosy.admin.BrokerGroupFanOut.GroupResult;
 import io.argosy.admin.CommandFailure;
-import io.argosy.admin.EachBrokerGroup;
-import io.argosy.admin.EachBrokerGroup.Part;
-import io.argosy.admin.Waits;
-import io.argosy.admin.format.ControlCharacters;
-import io.argosy.admin.format.Json;
-import io.argosy.admin.format.Words;
+import io.argosy.admin.format.ControlCharEscaper;
+import io.argosy.admin.format.JsonDocuments;
+import io.argosy.admin.format.TextFormatting;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.internal.admin.BrokerGroupAdmin;
-import io.argosy.client.internal.admin.LettersLeft;
+import io.argosy.client.internal.admin.DeadLetterCursor;
 import io.argosy.proto.v1.DeadLetter;
 import io.argosy.proto.v1.ListDeadLettersRequest;
 import io.argosy.proto.v1.ListDeadLettersResponse;
@@ -37,7 +37,7 @@ public record RedriveDeadLetters(
         String tags,
         String where,
         @Nullable Integer rate,
-        boolean dryRun) implements Change {
+        boolean dryRun) implements ClusterChange {
 
     public RedriveDeadLetters {
         CommandFailure.usageIf(rate != null && rate < 1, "--rate must be 1 or more");
@@ -46,18 +46,18 @@ public record RedriveDeadLetters(
     }
 
     @Override
-    public ChangeResult apply(AdminClient admin, EachBrokerGroup each) {
-        List<Part<LettersLeft>> parts = each.look(admin, each.groups(admin), at -> letters(admin, at));
+    public ChangeResult apply(AdminClient admin, BrokerGroupFanOut each) {
+        List<GroupResult<DeadLetterCursor>> parts = each.query(admin, each.groups(admin), at -> letters(admin, at));
         long count = 0;
         SortedSet<String> otherGroups = new TreeSet<>();
         long retried = 0;
         // Redrive one broker group at a time, because --rate limits the total rate.
-        for (Part<LettersLeft> part : parts) {
-            LettersLeft letters = part.answer();
+        for (GroupResult<DeadLetterCursor> part : parts) {
+            DeadLetterCursor letters = part.answer();
             Set<String> topics = new HashSet<>();
             for (List<DeadLetter> next = letters.next(); !next.isEmpty(); next = letters.next()) {
                 for (DeadLetter letter : next) {
-                    if (ResourceNames.isRetries(letter.getOriginTopic())) {
+                    if (ResourceNames.isRetryTopic(letter.getOriginTopic())) {
                         retried++;
                     } else if (!onlyThisGroup && topics.add(letter.getOriginTopic())) {
                         otherGroups.addAll(otherGroupsOf(admin, each, part.group(), letter.getOriginTopic()));
@@ -66,9 +66,9 @@ public record RedriveDeadLetters(
                 count += dryRun ? next.size() : redrive(admin, part.group(), next);
             }
         }
-        ObjectNode body = Json.object()
+        ObjectNode body = JsonDocuments.object()
                 .put("name", group)
-                .put("brokerGroup", EachBrokerGroup.names(parts))
+                .put("brokerGroup", BrokerGroupFanOut.names(parts))
                 .put("dryRun", dryRun)
                 .put("messages", count)
                 .put("onlyThisGroup", onlyThisGroup);
@@ -82,8 +82,9 @@ public record RedriveDeadLetters(
     }
 
     private String text(long count, Set<String> otherGroups) {
-        String summary = (dryRun ? "dry run: would redrive " : "redrove ") + Words.count(count, "dead-letter message")
-                + " of " + group + (onlyThisGroup ? ", to this consumer group only" : "");
+        String summary =
+                (dryRun ? "dry run: would redrive " : "redrove ") + TextFormatting.count(count, "dead-letter message")
+                        + " of " + group + (onlyThisGroup ? ", to this consumer group only" : "");
         if (otherGroups.isEmpty()) {
             return summary;
         }
@@ -96,25 +97,25 @@ public record RedriveDeadLetters(
      * Returns the topic's other consumer groups. The redrive needs no permission to describe the topic, so a rejection
      * here must not stop it.
      */
-    private List<String> otherGroupsOf(AdminClient admin, EachBrokerGroup each, Group at, String topic) {
+    private List<String> otherGroupsOf(AdminClient admin, BrokerGroupFanOut each, Group at, String topic) {
 
         try {
             return admin.at(at).describeTopic(topic, true).getConsumerGroupsList().stream()
                     .filter(name -> !name.equals(group))
                     .toList();
         } catch (CommandFailure e) {
-            if (!e.isRefused()) {
+            if (!e.isRejected()) {
                 throw e;
             }
-            each.say("note: cannot list the other consumer groups of topic " + ControlCharacters.shown(topic) + ": "
+            each.say("note: cannot list the other consumer groups of topic " + ControlCharEscaper.shown(topic) + ": "
                     + e.getMessage());
             return List.of();
         }
     }
 
-    private LettersLeft letters(AdminClient admin, Group at) {
-        LettersLeft letters =
-                new LettersLeft((queueId, from) -> page(admin, at, queueId, from), LettersLeft.IN_ORDER_MAX);
+    private DeadLetterCursor letters(AdminClient admin, Group at) {
+        DeadLetterCursor letters =
+                new DeadLetterCursor((queueId, from) -> page(admin, at, queueId, from), DeadLetterCursor.IN_ORDER_MAX);
         if (letters.isUnknown()) {
             admin.at(at).describeGroup(group); // Fails if the consumer group does not exist.
         }
@@ -129,11 +130,11 @@ public record RedriveDeadLetters(
                 .build();
         ListDeadLettersResponse page = admin.at(at).deadLetters(request, queueId, from);
         if (dryRun && onlyThisGroup && page.getLettersCount() > 0) {
-            CommandFailure.refusedIf(
+            CommandFailure.rejectIf(
                     !page.hasRedriveToGroupProblem(),
                     "broker group " + at.name()
                             + " runs an older version that does not support --only-this-group; upgrade that broker group");
-            CommandFailure.refusedIf(!page.getRedriveToGroupProblem().isEmpty(), page.getRedriveToGroupProblem());
+            CommandFailure.rejectIf(!page.getRedriveToGroupProblem().isEmpty(), page.getRedriveToGroupProblem());
         }
         return page;
     }
@@ -150,7 +151,7 @@ public record RedriveDeadLetters(
                 .build();
         return admin.at(at).redrive(template, onlyThisGroup, letters, batchSize, sent -> {
             if (rate != null) {
-                Waits.pace(startNanos, sent, rate);
+                BlockingDelays.pace(startNanos, sent, rate);
             }
         });
     }

@@ -2,14 +2,14 @@ package io.argosy.admin.change;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.argosy.admin.AdminClient;
-import io.argosy.admin.ClusterAccess;
-import io.argosy.admin.ClusterClient;
+import io.argosy.admin.BrokerGroupFanOut;
+import io.argosy.admin.ClusterConnectionConfig;
 import io.argosy.admin.CommandFailure;
-import io.argosy.admin.EachBrokerGroup;
-import io.argosy.admin.MissingTopic;
-import io.argosy.admin.QueueReading;
-import io.argosy.admin.Reachability;
-import io.argosy.admin.format.Json;
+import io.argosy.admin.EndpointProbe;
+import io.argosy.admin.MissingTopicErrors;
+import io.argosy.admin.RetryingClusterClient;
+import io.argosy.admin.TopicBrowser;
+import io.argosy.admin.format.JsonDocuments;
 import io.argosy.client.ArgosyException;
 import io.argosy.client.Compression;
 import io.argosy.client.Message;
@@ -19,17 +19,17 @@ import java.time.Duration;
 import java.util.function.Consumer;
 
 /** Sends one message, and waits until a majority of the replicas has stored it. */
-public record SendMessage(Message message, Compression compression) implements Change {
+public record SendMessage(Message message, Compression compression) implements ClusterChange {
 
     @Override
-    public ChangeResult apply(AdminClient admin, EachBrokerGroup each) {
+    public ChangeResult apply(AdminClient admin, BrokerGroupFanOut each) {
         return send(admin.access(), each::say);
     }
 
     /** Sends the message, which needs no credentials for admin requests. */
-    public ChangeResult send(ClusterAccess cluster, Consumer<String> say) {
+    public ChangeResult send(ClusterConnectionConfig cluster, Consumer<String> say) {
         String topic = message.topic();
-        try (ClusterClient client = cluster.client()) {
+        try (RetryingClusterClient client = cluster.client()) {
             boolean isNew = isNewTopic(client, topic, cluster.timeout());
             SendReceipt receipt;
             try (Producer producer = client.producer().compression(compression).build()) {
@@ -40,14 +40,15 @@ public record SendMessage(Message message, Compression compression) implements C
             if (isNew) {
                 say.accept("argosy: created topic " + topic);
             }
-            ObjectNode body = Json.object()
+            ObjectNode body = JsonDocuments.object()
                     .put("messageId", receipt.messageId())
                     .put("topic", topic)
                     .put("brokerGroup", receipt.queue().group())
                     .put("queueId", receipt.queue().queueId())
                     .put("queueOffset", receipt.queueOffset());
             receipt.recallHandle().ifPresent(handle -> body.put("recallHandle", handle));
-            return new ChangeResult("SendReceipt", body, told(receipt, QueueReading.brokerGroups(client, topic) > 1));
+            return new ChangeResult(
+                    "SendReceipt", body, describe(receipt, TopicBrowser.brokerGroups(client, topic) > 1));
         }
     }
 
@@ -57,7 +58,7 @@ public record SendMessage(Message message, Compression compression) implements C
      * @param inSeveral whether the topic spans several broker groups, so that the queue number needs the broker group's
      *     name
      */
-    private static String told(SendReceipt receipt, boolean inSeveral) {
+    private static String describe(SendReceipt receipt, boolean inSeveral) {
         if (receipt.recallHandle().isPresent()) {
             return "stored " + receipt.messageId() + " as a delayed message; to cancel it, run 'argosy timer recall "
                     + receipt.recallHandle().get() + "'";
@@ -74,14 +75,14 @@ public record SendMessage(Message message, Compression compression) implements C
      * Returns whether the topic does not exist yet. The first send auto-creates it, even if the name is mistyped, so
      * the user is told.
      */
-    public static boolean isNewTopic(ClusterClient client, String topic, Duration timeout) {
+    public static boolean isNewTopic(RetryingClusterClient client, String topic, Duration timeout) {
         try {
             long unused = client.ask(
                     timeout.dividedBy(2),
-                    asked -> QueueReading.firstOffset(asked, asked.queues(topic).get(0)));
+                    asked -> TopicBrowser.firstOffset(asked, asked.queues(topic).get(0)));
             return false;
         } catch (ArgosyException e) {
-            return e.code() == MissingTopic.TOPIC_NOT_FOUND; // The send will report any other error.
+            return e.code() == MissingTopicErrors.TOPIC_NOT_FOUND; // The send will report any other error.
         } catch (CommandFailure noAnswer) {
             return false; // The send will report the unreachable cluster.
         }
@@ -91,17 +92,17 @@ public record SendMessage(Message message, Compression compression) implements C
      * Converts a send failure into a CLI error. Busy and unknown-outcome errors suggest a missing leader, unless a
      * leader itself rejected the send.
      */
-    public static RuntimeException explained(ArgosyException failure, String topic, ClusterAccess cluster) {
+    public static RuntimeException explained(ArgosyException failure, String topic, ClusterConnectionConfig cluster) {
         if (failure instanceof ArgosyException.Refused) {
-            return MissingTopic.explain(failure, topic, cluster);
+            return MissingTopicErrors.explain(failure, topic, cluster);
         }
         boolean busy = failure instanceof ArgosyException.Busy;
         // Code 0 means that the error came from the client library, not from a broker.
         if (busy && failure.code() != 0 && !failure.getMessage().contains("no leader")) {
-            return CommandFailure.refused(failure.getMessage());
+            return CommandFailure.rejected(failure.getMessage());
         }
         return busy || failure instanceof ArgosyException.UnknownOutcome
-                ? CommandFailure.failed(failure.getMessage() + Reachability.LEADERLESS)
+                ? CommandFailure.failed(failure.getMessage() + EndpointProbe.LEADERLESS)
                 : failure;
     }
 }

@@ -1,9 +1,9 @@
 package io.argosy.admin.change;
 
 import io.argosy.admin.AdminClient;
-import io.argosy.admin.EachBrokerGroup;
-import io.argosy.admin.format.Json;
-import io.argosy.admin.health.SeenReplica;
+import io.argosy.admin.BrokerGroupFanOut;
+import io.argosy.admin.format.JsonDocuments;
+import io.argosy.admin.health.ObservedReplica;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.proto.v1.DescribeReplicaResponse;
 import io.argosy.proto.v1.MemberInfo;
@@ -15,15 +15,17 @@ import java.util.Optional;
  *
  * @param to the ID of the new leader; 0 for the most suitable replica
  */
-public record TransferLeadership(int to) implements Change {
+public record TransferLeadership(int to) implements ClusterChange {
 
     @Override
-    public ChangeResult apply(AdminClient admin, EachBrokerGroup each) {
-        Group group = AdminClient.theOnly(each.groups(admin));
-        GroupReplicas.transfer(admin, group, to);
+    public ChangeResult apply(AdminClient admin, BrokerGroupFanOut each) {
+        Group group = AdminClient.requireSingle(each.groups(admin));
+        MembershipOperations.transfer(admin, group, to);
         DescribeReplicaResponse seen = admin.describe(group);
         return new ChangeResult(
-                "LeadershipTransferred", Json.object().put("replicaId", seen.getLeaderId()), transferred(to, seen));
+                "LeadershipTransferred",
+                JsonDocuments.object().put("replicaId", seen.getLeaderId()),
+                transferred(to, seen));
     }
 
     /**
@@ -34,7 +36,7 @@ public record TransferLeadership(int to) implements Change {
     public static String transferred(int to, DescribeReplicaResponse seen) {
         int taken = to == 0 || seen.getLeaderId() == 0 ? seen.getLeaderId() : to;
         int priority =
-                SeenReplica.member(seen, taken).map(MemberInfo::getPriority).orElse(Integer.MAX_VALUE);
+                ObservedReplica.member(seen, taken).map(MemberInfo::getPriority).orElse(Integer.MAX_VALUE);
         Optional<MemberInfo> rival = seen.getMembersList().stream()
                 .filter(member -> member.getVoter() && member.getPriority() > priority)
                 .max(Comparator.comparingInt(MemberInfo::getPriority));

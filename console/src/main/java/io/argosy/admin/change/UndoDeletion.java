@@ -2,13 +2,13 @@ package io.argosy.admin.change;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.argosy.admin.AdminClient;
+import io.argosy.admin.BrokerGroupFanOut;
+import io.argosy.admin.BrokerGroupFanOut.GroupResult;
 import io.argosy.admin.CommandFailure;
-import io.argosy.admin.EachBrokerGroup;
-import io.argosy.admin.EachBrokerGroup.Part;
-import io.argosy.admin.format.Json;
-import io.argosy.admin.format.Words;
-import io.argosy.admin.query.Deleted;
-import io.argosy.admin.query.Deleted.Kind;
+import io.argosy.admin.format.JsonDocuments;
+import io.argosy.admin.format.TextFormatting;
+import io.argosy.admin.query.DeletedResource;
+import io.argosy.admin.query.DeletedResource.Kind;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.internal.admin.BrokerGroupAdmin;
 import io.argosy.proto.v1.DeleteGroupRequest;
@@ -19,7 +19,7 @@ import io.argosy.proto.v1.DescribeTopicResponse;
 import io.argosy.proto.v1.TopicType;
 import io.argosy.proto.v1.UndeleteRequest;
 import io.argosy.proto.v1.UndeleteResponse;
-import io.argosy.wire.name.ShownName;
+import io.argosy.wire.name.ShellQuoting;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -44,20 +44,20 @@ public record UndoDeletion(
         String original,
         String as,
         boolean replace,
-        @Nullable Integer id) implements Change {
+        @Nullable Integer id) implements ClusterChange {
 
-    private record Back(DeletedInfo info, UndeleteResponse said) {}
+    private record RestoreResult(DeletedInfo info, UndeleteResponse said) {}
 
     /**
      * The topic or consumer group that currently has the name, in one broker group.
      *
      * @param messages the number of stored messages; 0 for a consumer group
-     * @param canComeBack whether it could be restored after a deletion
+     * @param restorable whether it could be restored after a deletion
      * @param id increases with each creation in the broker group; 0 if the broker does not report it
      * @param changedMillis when a topic's settings were last set, which {@code --replace} does too; 0 if unknown
      * @param fifo whether it is a FIFO topic
      */
-    private record Other(long messages, boolean canComeBack, int id, long changedMillis, boolean fifo) {}
+    private record CurrentNameHolder(long messages, boolean restorable, int id, long changedMillis, boolean fifo) {}
 
     public UndoDeletion {
         CommandFailure.usageIf(
@@ -66,31 +66,31 @@ public record UndoDeletion(
     }
 
     @Override
-    public ChangeResult apply(AdminClient admin, EachBrokerGroup each) {
+    public ChangeResult apply(AdminClient admin, BrokerGroupFanOut each) {
         String name = as.isEmpty() ? original : as;
-        Map<Group, Deleted> parts = new LinkedHashMap<>();
-        List<Deleted> all = kind.find(admin, each, original);
+        Map<Group, DeletedResource> parts = new LinkedHashMap<>();
+        List<DeletedResource> all = kind.find(admin, each, original);
         each.requireAll("so nothing was restored");
         wanted(all).forEach(part -> parts.put(part.where(), part));
         List<Group> groups = each.groups(admin);
         if (kind == Kind.GROUP) {
-            GroupPlaces.requireNoConsumers(admin, each, groups, name, "so nothing was restored");
+            GroupSettingsByBrokerGroup.requireNoConsumers(admin, each, groups, name, "so nothing was restored");
         }
-        List<Part<Other>> others = withTheName(admin, each, groups, name);
+        List<GroupResult<CurrentNameHolder>> others = withTheName(admin, each, groups, name);
         each.requireAll("so nothing was restored");
-        List<Part<Other>> forGood =
-                others.stream().filter(other -> !other.answer().canComeBack()).toList();
-        CommandFailure.refusedIf(
+        List<GroupResult<CurrentNameHolder>> forGood =
+                others.stream().filter(other -> !other.answer().restorable()).toList();
+        CommandFailure.rejectIf(
                 !forGood.isEmpty(),
-                "the name is taken in " + EachBrokerGroup.names(forGood) + ", so nothing was restored: "
-                        + noWayBack(name)
+                "the name is taken in " + BrokerGroupFanOut.names(forGood) + ", so nothing was restored: "
+                        + notRestorable(name)
                         + ". Run 'argosy raft features' to see why the feature level has not risen, or use --as NAME"
                         + " to restore under another name");
-        CommandFailure.refusedIf(
+        CommandFailure.rejectIf(
                 !others.isEmpty() && !replace,
                 "the name is taken: another " + kind.words + " " + name
                         + (kind == Kind.TOPIC ? " has " + messages(sum(others)) : " exists")
-                        + (groups.size() > 1 ? " in " + EachBrokerGroup.names(others) : "")
+                        + (groups.size() > 1 ? " in " + BrokerGroupFanOut.names(others) : "")
                         + ". Use --replace to delete the one that has the name now (restorable for 24 hours), or use"
                         + " --as NAME to restore under another name");
         if (!others.isEmpty() && id == null) {
@@ -98,8 +98,8 @@ public record UndoDeletion(
         }
 
         long changedMillis = System.currentTimeMillis();
-        BiFunction<Group, Boolean, Back> ask = (where, dryRun) -> {
-            Deleted part = Optional.ofNullable(parts.get(where)).orElseThrow();
+        BiFunction<Group, Boolean, RestoreResult> ask = (where, dryRun) -> {
+            DeletedResource part = Optional.ofNullable(parts.get(where)).orElseThrow();
             UndeleteRequest request = UndeleteRequest.newBuilder()
                     .setName(original)
                     .setId(part.info().getId())
@@ -108,7 +108,7 @@ public record UndoDeletion(
                     .setChangedMillis(changedMillis)
                     .setDryRun(dryRun)
                     .build();
-            return new Back(
+            return new RestoreResult(
                     part.info(),
                     admin.ask(
                             where,
@@ -117,10 +117,10 @@ public record UndoDeletion(
         List<Group> places = List.copyOf(parts.keySet());
         if (places.size() > 1) {
             // Do a dry run everywhere first, because each leader knows only the consumers of its own broker group.
-            each.look(admin, places, where -> ask.apply(where, true));
+            each.query(admin, places, where -> ask.apply(where, true));
             each.requireAll("so nothing was restored");
         }
-        List<Part<Back>> back = each.change(admin, places, where -> ask.apply(where, false));
+        List<GroupResult<RestoreResult>> back = each.change(admin, places, where -> ask.apply(where, false));
         // Delete the conflicting resources last: until the old resource is restored, clients would auto-create them
         // again.
         List<Group> elsewhere =
@@ -131,7 +131,7 @@ public record UndoDeletion(
         sayWhatStaysDeleted(
                 each,
                 all.stream()
-                        .map(Deleted::where)
+                        .map(DeletedResource::where)
                         .filter(elsewhere::contains)
                         .map(Group::name)
                         .distinct()
@@ -139,7 +139,7 @@ public record UndoDeletion(
                         .collect(Collectors.joining(",")));
         back.forEach(part -> parts.remove(part.group()));
         if (!parts.isEmpty()) {
-            each.endPartial();
+            each.markPartial();
             sayHowToFinish(each, parts.keySet().stream().map(Group::name).collect(Collectors.joining(",")));
         }
         List<String> notes = new ArrayList<>();
@@ -153,14 +153,14 @@ public record UndoDeletion(
     }
 
     /** Describes the current holder of a name; fails with "not found" if there is none. */
-    private Other describe(AdminClient admin, Group where, String taken) {
+    private CurrentNameHolder describe(AdminClient admin, Group where, String taken) {
         if (kind == Kind.GROUP) {
 
             DescribeGroupResponse group = admin.at(where).describeGroup(taken);
-            return new Other(0, group.getCanComeBack(), group.getGroupId(), 0, false);
+            return new CurrentNameHolder(0, group.getCanComeBack(), group.getGroupId(), 0, false);
         }
         DescribeTopicResponse topic = admin.at(where).describeTopic(taken, false);
-        return new Other(
+        return new CurrentNameHolder(
                 BrokerGroupAdmin.messages(topic),
                 topic.getCanComeBack(),
                 topic.getTopic().getTopicId(),
@@ -187,12 +187,13 @@ public record UndoDeletion(
      *
      * @param deleted all deletions of the name, newest first
      */
-    private void rejectRepeatedReplace(String name, List<Deleted> deleted, List<Part<Other>> holders) {
+    private void rejectRepeatedReplace(
+            String name, List<DeletedResource> deleted, List<GroupResult<CurrentNameHolder>> holders) {
         if (deleted.isEmpty()) {
             return;
         }
-        for (Deleted part : deleted.get(0).withItsOtherParts(deleted)) {
-            CommandFailure.refusedIf(
+        for (DeletedResource part : deleted.get(0).withItsOtherParts(deleted)) {
+            CommandFailure.rejectIf(
                     holders.stream().anyMatch(holder -> isOlder(holder, part)),
                     kind.words + " " + name
                             + " has already been restored, and --replace would delete it again. Nothing was changed. To"
@@ -202,8 +203,8 @@ public record UndoDeletion(
     }
 
     /** IDs are comparable only within one broker group. */
-    private static boolean isOlder(Part<Other> holder, Deleted deleted) {
-        Other current = holder.answer();
+    private static boolean isOlder(GroupResult<CurrentNameHolder> holder, DeletedResource deleted) {
+        CurrentNameHolder current = holder.answer();
         boolean sameBrokerGroup = holder.group().name().equals(deleted.where().name());
         return (sameBrokerGroup
                         && current.id() != 0
@@ -215,13 +216,13 @@ public record UndoDeletion(
      * Deletes the resources with the same name in other broker groups. Queries again, because a client may have created
      * one meanwhile.
      */
-    private void deleteOthers(AdminClient admin, EachBrokerGroup each, List<Group> groups, String name) {
+    private void deleteOthers(AdminClient admin, BrokerGroupFanOut each, List<Group> groups, String name) {
         List<Group> safe = new ArrayList<>();
-        for (Part<Other> other : withTheName(admin, each, groups, name)) {
-            if (other.answer().canComeBack()) {
+        for (GroupResult<CurrentNameHolder> other : withTheName(admin, each, groups, name)) {
+            if (other.answer().restorable()) {
                 safe.add(other.group());
             } else {
-                each.leaveOut("broker group " + other.group().name(), CommandFailure.refused(noWayBack(name)));
+                each.skip("broker group " + other.group().name(), CommandFailure.rejected(notRestorable(name)));
             }
         }
         if (!safe.isEmpty()) {
@@ -229,25 +230,26 @@ public record UndoDeletion(
         }
     }
 
-    private String noWayBack(String name) {
+    private String notRestorable(String name) {
         return "the feature level there is below 9, so --replace would delete the other " + kind.words + " " + name
                 + " permanently";
     }
 
-    private List<Deleted> wanted(List<Deleted> all) {
+    private List<DeletedResource> wanted(List<DeletedResource> all) {
         return all.stream()
                 .filter(deleted -> id == null || deleted.info().getId() == id)
                 .findFirst()
-                .orElseThrow(() -> CommandFailure.refused(
+                .orElseThrow(() -> CommandFailure.rejected(
                         "no deleted " + kind.words + " " + original + (id == null ? "" : " with the ID " + id)
                                 + " can be restored; to see what can be restored, run 'argosy " + kind.command
                                 + " list --deleted'"))
                 .withItsOtherParts(all);
     }
 
-    private List<Part<Other>> withTheName(AdminClient admin, EachBrokerGroup each, List<Group> groups, String name) {
+    private List<GroupResult<CurrentNameHolder>> withTheName(
+            AdminClient admin, BrokerGroupFanOut each, List<Group> groups, String name) {
         return each
-                .look(admin, groups, where -> CommandFailure.unlessMissing(() -> describe(admin, where, name)))
+                .query(admin, groups, where -> CommandFailure.unlessMissing(() -> describe(admin, where, name)))
                 .stream()
                 .filter(part -> part.answer().isPresent())
                 .map(part -> part.map(Optional::orElseThrow))
@@ -258,7 +260,7 @@ public record UndoDeletion(
      * Reports the broker groups whose deletion was not restored. A deletion that completed later, or under a wrong
      * clock, looks like a separate deletion.
      */
-    private void sayWhatStaysDeleted(EachBrokerGroup each, String where) {
+    private void sayWhatStaysDeleted(BrokerGroupFanOut each, String where) {
         if (!where.isEmpty()) {
             each.say("note: a " + kind.words + " " + original + " was deleted in " + where
                     + " at a different time and was not restored; to restore it too, run: "
@@ -267,28 +269,32 @@ public record UndoDeletion(
     }
 
     private String asOption() {
-        return as.isEmpty() ? "" : " --as=" + ShownName.word(as);
+        return as.isEmpty() ? "" : " --as=" + ShellQuoting.quote(as);
     }
 
     /**
      * Prints the command that completes a partial restore. Repeating the original command would treat the restored
      * parts as name conflicts.
      */
-    private void sayHowToFinish(EachBrokerGroup each, String left) {
+    private void sayHowToFinish(BrokerGroupFanOut each, String left) {
         String options = "--replace --broker-group " + left + asOption();
         each.say("note: the restore did not complete in " + left + "; run '" + kind.undelete(options, original)
                 + "' to finish");
     }
 
-    private ChangeResult result(String name, List<Part<Back>> back, List<Part<Other>> replaced, List<String> notes) {
+    private ChangeResult result(
+            String name,
+            List<GroupResult<RestoreResult>> back,
+            List<GroupResult<CurrentNameHolder>> replaced,
+            List<String> notes) {
         long messages = back.stream()
                 .mapToLong(part -> part.answer().info().getMessages())
                 .sum();
         SortedSet<String> progress = new TreeSet<>();
         back.forEach(part -> progress.addAll(part.answer().info().getProgressList()));
-        ObjectNode body = Json.object()
+        ObjectNode body = JsonDocuments.object()
                 .put("name", name)
-                .put("brokerGroup", EachBrokerGroup.names(back))
+                .put("brokerGroup", BrokerGroupFanOut.names(back))
                 .put("replaced", !replaced.isEmpty());
         progress.forEach(body.putArray(kind == Kind.TOPIC ? "consumerGroups" : "topics")::add);
         StringBuilder text = new StringBuilder(kind.words + " " + name + " was restored");
@@ -307,7 +313,7 @@ public record UndoDeletion(
                             kind == Kind.TOPIC
                                     ? "to restore the replaced topic, with " + messages(others) + ": "
                                     : "to restore the replaced consumer group: ")
-                    .append(kind.undelete("--as=" + ShownName.word(name + "-new"), name));
+                    .append(kind.undelete("--as=" + ShellQuoting.quote(name + "-new"), name));
         }
         if (kind == Kind.TOPIC && !progress.isEmpty() && !name.equals(original)) {
             text.append(System.lineSeparator())
@@ -324,7 +330,7 @@ public record UndoDeletion(
                         back.stream().anyMatch(part -> part.answer().said().getMoreWaiting());
                 text.append(System.lineSeparator())
                         .append(more ? "at least " : "")
-                        .append(Words.count(open, "open transaction"))
+                        .append(TextFormatting.count(open, "open transaction"))
                         .append(": producers of " + original
                                 + " receive no status checks under the new name. List the transactions with 'argosy txn list', and"
                                 + " resolve each with 'argosy txn commit' or 'argosy txn rollback'");
@@ -334,10 +340,10 @@ public record UndoDeletion(
     }
 
     private static String messages(long number) {
-        return Words.count(number, "message");
+        return TextFormatting.count(number, "message");
     }
 
-    private static long sum(List<Part<Other>> others) {
+    private static long sum(List<GroupResult<CurrentNameHolder>> others) {
         return others.stream().mapToLong(other -> other.answer().messages()).sum();
     }
 }

@@ -1,6 +1,6 @@
 package io.argosy.admin.format;
 
-import io.argosy.admin.format.Fields.Heading;
+import io.argosy.admin.format.OutputFields.Heading;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -120,7 +120,7 @@ public final class TextTable {
         List<List<String>> cells = new ArrayList<>();
         int lines = 1;
         for (Column column : columns) {
-            List<String> cell = broken(row.get(column.index), column.width);
+            List<String> cell = wrap(row.get(column.index), column.width);
             cells.add(cell);
             lines = Math.max(lines, cell.size());
         }
@@ -137,7 +137,7 @@ public final class TextTable {
     }
 
     /** Wraps a cell at spaces, or within a word that is longer than the column. */
-    private static List<String> broken(String cell, int columnsMax) {
+    private static List<String> wrap(String cell, int columnsMax) {
         if (width(cell) <= columnsMax) {
             return List.of(cell);
         }

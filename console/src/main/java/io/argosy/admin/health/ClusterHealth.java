@@ -1,9 +1,9 @@
 package io.argosy.admin.health;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.argosy.admin.MissingTopic;
-import io.argosy.admin.format.Json;
-import io.argosy.admin.format.Words;
+import io.argosy.admin.MissingTopicErrors;
+import io.argosy.admin.format.JsonDocuments;
+import io.argosy.admin.format.TextFormatting;
 import io.argosy.client.ClusterDescription;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.ClusterDescription.Refused;
@@ -13,7 +13,7 @@ import io.argosy.proto.v1.DescribeReplicaResponse;
 import io.argosy.proto.v1.MemberInfo;
 import io.argosy.proto.v1.PeerProgress;
 import io.argosy.proto.v1.StoppedReplica;
-import io.argosy.wire.tls.OtherCertificate;
+import io.argosy.wire.tls.PeerCertificateError;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -27,44 +27,45 @@ import java.util.stream.Collectors;
  *
  * @param troubles the issues, most severe first
  */
-public record ClusterHealth(List<Trouble> troubles) {
+public record ClusterHealth(List<HealthIssue> troubles) {
 
     public ClusterHealth {
-        troubles = Trouble.worstFirst(troubles);
+        troubles = HealthIssue.worstFirst(troubles);
     }
 
-    public static ClusterHealth of(ClusterDescription cluster, List<SeenReplica> seen) {
-        List<Trouble> troubles = new ArrayList<>();
+    public static ClusterHealth of(ClusterDescription cluster, List<ObservedReplica> seen) {
+        List<HealthIssue> troubles = new ArrayList<>();
         if (cluster.groups().isEmpty()) {
-            troubles.add(new Trouble(TroubleKind.NO_BROKER, "", MissingTopic.NO_GROUP + MissingTopic.NEXT_STEP));
+            troubles.add(new HealthIssue(
+                    HealthIssueKind.NO_BROKER, "", MissingTopicErrors.NO_GROUP + MissingTopicErrors.NEXT_STEP));
         }
         cluster.groups().forEach(group -> troubles.addAll(of(group, seen)));
         seen.stream()
                 .flatMap(each -> each.own().stream())
                 .flatMap(own -> own.getCopiesList().stream())
                 .distinct()
-                .forEach(copy -> troubles.add(new Trouble(TroubleKind.NAME_TAKEN, "", copy)));
+                .forEach(copy -> troubles.add(new HealthIssue(HealthIssueKind.NAME_TAKEN, "", copy)));
         for (Refused refused : cluster.refused()) {
             String name = refused.groupName() + "/" + refused.replicaId();
-            troubles.add(new Trouble(
-                    TroubleKind.NAME_TAKEN,
+            troubles.add(new HealthIssue(
+                    HealthIssueKind.NAME_TAKEN,
                     name,
                     "rejected: " + name + " at " + refused.clientAddress() + ": " + refused.reason()));
         }
-        ServerSecrets secrets = new ServerSecrets(seen);
-        EncryptionNotes encryption = new EncryptionNotes(seen);
-        add(troubles, TroubleKind.SECRETS_DIFFER, secrets.problems());
-        add(troubles, TroubleKind.NAME_SERVER_MISSING, nameServers(seen));
-        add(troubles, TroubleKind.CERTIFICATE_ENDS, encryption.certificates());
-        add(troubles, TroubleKind.UNPROTECTED, rights(seen));
-        add(troubles, TroubleKind.UNPROTECTED, encryption.plaintext());
-        add(troubles, TroubleKind.UNPROTECTED, secrets.notes());
-        cluster.groups().forEach(group -> add(troubles, TroubleKind.UNPROTECTED, fewReplicas(group, seen)));
+        ClusterSecretCheck secrets = new ClusterSecretCheck(seen);
+        TlsHealthCheck encryption = new TlsHealthCheck(seen);
+        add(troubles, HealthIssueKind.SECRETS_DIFFER, secrets.problems());
+        add(troubles, HealthIssueKind.NAME_SERVER_MISSING, nameServers(seen));
+        add(troubles, HealthIssueKind.CERTIFICATE_ENDS, encryption.certificates());
+        add(troubles, HealthIssueKind.UNPROTECTED, rights(seen));
+        add(troubles, HealthIssueKind.UNPROTECTED, encryption.plaintext());
+        add(troubles, HealthIssueKind.UNPROTECTED, secrets.notes());
+        cluster.groups().forEach(group -> add(troubles, HealthIssueKind.UNPROTECTED, fewReplicas(group, seen)));
         return new ClusterHealth(troubles);
     }
 
-    private static List<String> fewReplicas(Group group, List<SeenReplica> seen) {
-        long voters = SeenReplica.leaderOf(group, seen).stream()
+    private static List<String> fewReplicas(Group group, List<ObservedReplica> seen) {
+        long voters = ObservedReplica.leaderOf(group, seen).stream()
                 .flatMap(leader -> leader.getMembersList().stream())
                 .filter(MemberInfo::getVoter)
                 .count();
@@ -82,12 +83,12 @@ public record ClusterHealth(List<Trouble> troubles) {
      *
      * @param lines the descriptions, each of which names the affected servers
      */
-    private static void add(List<Trouble> troubles, TroubleKind kind, List<String> lines) {
-        lines.forEach(line -> troubles.add(new Trouble(kind, "", line)));
+    private static void add(List<HealthIssue> troubles, HealthIssueKind kind, List<String> lines) {
+        lines.forEach(line -> troubles.add(new HealthIssue(kind, "", line)));
     }
 
-    public ClusterHealth and(List<Trouble> others) {
-        List<Trouble> all = new ArrayList<>(troubles);
+    public ClusterHealth and(List<HealthIssue> others) {
+        List<HealthIssue> all = new ArrayList<>(troubles);
         all.addAll(others);
         return new ClusterHealth(all);
     }
@@ -96,16 +97,16 @@ public record ClusterHealth(List<Trouble> troubles) {
     public List<String> problems() {
         return troubles.stream()
                 .filter(trouble -> trouble.kind().failsStatus())
-                .map(Trouble::line)
+                .map(HealthIssue::line)
                 .toList();
     }
 
     /** Returns the issues that do not affect the exit code. Long lists of consumer group issues are truncated. */
     public List<String> notes() {
-        List<Trouble> shown = Trouble.shown(troubles);
+        List<HealthIssue> shown = HealthIssue.shown(troubles);
         List<String> notes = shown.stream()
                 .filter(trouble -> !trouble.kind().failsStatus())
-                .map(Trouble::line)
+                .map(HealthIssue::line)
                 .collect(Collectors.toCollection(ArrayList::new));
         if (shown.size() < troubles.size()) {
             notes.add((troubles.size() - shown.size())
@@ -114,34 +115,35 @@ public record ClusterHealth(List<Trouble> troubles) {
         return notes;
     }
 
-    private static List<Trouble> of(Group group, List<SeenReplica> seen) {
-        List<SeenReplica> replicas =
+    private static List<HealthIssue> of(Group group, List<ObservedReplica> seen) {
+        List<ObservedReplica> replicas =
                 seen.stream().filter(each -> each.group().equals(group)).toList();
         if (!replicas.isEmpty() && replicas.stream().allMatch(each -> each.isDown(seen))) {
-            return List.of(new Trouble(
-                    TroubleKind.NO_BROKER,
+            return List.of(new HealthIssue(
+                    HealthIssueKind.NO_BROKER,
                     group.name(),
                     "broker group " + group.name() + " has no leader, and none of its replicas responds: start "
-                            + replicas.stream().map(SeenReplica::name).collect(Collectors.joining(", "))
+                            + replicas.stream().map(ObservedReplica::name).collect(Collectors.joining(", "))
                             + ". Error from " + replicas.get(0).name() + ": "
                             + replicas.get(0).problem()));
         }
-        List<Trouble> troubles = new ArrayList<>();
-        leaderless(group, seen).ifPresent(line -> troubles.add(new Trouble(TroubleKind.NO_LEADER, group.name(), line)));
-        for (SeenReplica each : replicas) {
+        List<HealthIssue> troubles = new ArrayList<>();
+        leaderless(group, seen)
+                .ifPresent(line -> troubles.add(new HealthIssue(HealthIssueKind.NO_LEADER, group.name(), line)));
+        for (ObservedReplica each : replicas) {
             absence(each, seen).ifPresent(troubles::add);
             each.own().ifPresent(own -> troubles.addAll(of(each, own, seen)));
         }
         List<DescribeReplicaResponse> answers = answers(group, seen);
-        troubles.addAll(UnreadTroubles.of(answers));
+        troubles.addAll(UnreadRetentionIssues.of(answers));
         int changes = answers.stream()
                 .mapToInt(DescribeReplicaResponse::getRecentLeaderChanges)
                 .max()
                 .orElse(0);
-        if (changes > Limit.LEADER_CHANGES.value()) {
+        if (changes > AlertThreshold.LEADER_CHANGES.value()) {
             troubles.add(
-                    new Trouble(
-                            TroubleKind.LEADER_CHANGES,
+                    new HealthIssue(
+                            HealthIssueKind.LEADER_CHANGES,
                             group.name(),
                             "broker group " + group.name() + " had " + changes
                                     + " leader changes in 10 minutes: check for packet loss between the replicas and for slow disks"));
@@ -149,12 +151,12 @@ public record ClusterHealth(List<Trouble> troubles) {
         return troubles;
     }
 
-    private static List<String> rights(List<SeenReplica> seen) {
+    private static List<String> rights(List<ObservedReplica> seen) {
         List<String> notes = new ArrayList<>();
         List<String> open = seen.stream()
                 .filter(each ->
                         each.own().filter(DescribeReplicaResponse::getOpenToAll).isPresent())
-                .map(SeenReplica::name)
+                .map(ObservedReplica::name)
                 .toList();
         if (!open.isEmpty()) {
             notes.add("access control is off, so every client that can reach " + String.join(", ", open)
@@ -170,20 +172,20 @@ public record ClusterHealth(List<Trouble> troubles) {
         return notes;
     }
 
-    private static List<String> nameServers(List<SeenReplica> seen) {
+    private static List<String> nameServers(List<ObservedReplica> seen) {
         List<String> notes = new ArrayList<>();
         Map<String, String> certificates = new TreeMap<>();
         Map<String, List<String>> unreachable = new TreeMap<>();
-        for (SeenReplica each : seen) {
+        for (ObservedReplica each : seen) {
             each.own().stream()
-                    .filter(own -> !Leaderless.isEmpty(own))
+                    .filter(own -> !NoLeaderDiagnosis.isEmpty(own))
                     .flatMap(own -> own.getNameServersList().stream())
-                    .filter(server -> server.getState().equals("UNREACHABLE") && !ServerSecrets.refuses(server))
+                    .filter(server -> server.getState().equals("UNREACHABLE") && !ClusterSecretCheck.rejects(server))
                     .forEach(server -> {
                         unreachable
                                 .computeIfAbsent(server.getAddress(), address -> new ArrayList<>())
                                 .add(each.name());
-                        OtherCertificate.problem(server.getDetail())
+                        PeerCertificateError.problem(server.getDetail())
                                 .ifPresent(why -> certificates.put(server.getAddress(), why));
                     });
         }
@@ -197,17 +199,19 @@ public record ClusterHealth(List<Trouble> troubles) {
     }
 
     /** Returns the issue for a replica that does not respond to its leader, to this command, or to both. */
-    private static Optional<Trouble> absence(SeenReplica each, List<SeenReplica> seen) {
+    private static Optional<HealthIssue> absence(ObservedReplica each, List<ObservedReplica> seen) {
         String name = "replica " + each.name();
-        if (each.problem().startsWith(ServerSecrets.ANOTHER)) {
-            return Optional.of(new Trouble(TroubleKind.SECRETS_DIFFER, each.name(), name + ": " + each.problem()));
+        if (each.problem().startsWith(ClusterSecretCheck.DIFFERS)) {
+            return Optional.of(
+                    new HealthIssue(HealthIssueKind.SECRETS_DIFFER, each.name(), name + ": " + each.problem()));
         }
-        Optional<StoppedReplica> stopped = each.own().isPresent() ? Optional.empty() : lastWords(each, seen);
+        Optional<StoppedReplica> stopped = each.own().isPresent() ? Optional.empty() : stopReason(each, seen);
         if (stopped.isPresent()) {
-            return Optional.of(new Trouble(
-                    TroubleKind.REPLICA_DOWN,
+            return Optional.of(new HealthIssue(
+                    HealthIssueKind.REPLICA_DOWN,
                     each.name(),
-                    name + " shut itself down " + Words.span(stopped.get().getAgeMillis() / 1e3) + " ago, exit code "
+                    name + " shut itself down "
+                            + TextFormatting.span(stopped.get().getAgeMillis() / 1e3) + " ago, exit code "
                             + stopped.get().getExitCode() + ": " + stopped.get().getReason() + ". Start it again"));
         }
         Optional<Long> silence = each.silence(seen);
@@ -215,30 +219,30 @@ public record ClusterHealth(List<Trouble> troubles) {
             return Optional.of(silent(
                     each,
                     silence.get(),
-                    SeenReplica.leaderOf(each.group(), seen).orElseThrow()));
+                    ObservedReplica.leaderOf(each.group(), seen).orElseThrow()));
         }
         return each.problem().isEmpty()
                 ? Optional.empty()
-                : Optional.of(new Trouble(
-                        each.isDown(seen) ? TroubleKind.REPLICA_DOWN : TroubleKind.REPLICA_UNASKED,
+                : Optional.of(new HealthIssue(
+                        each.isDown(seen) ? HealthIssueKind.REPLICA_DOWN : HealthIssueKind.REPLICA_UNASKED,
                         each.name(),
                         name + ": " + each.problem()));
     }
 
-    private static Trouble silent(SeenReplica each, long millis, DescribeReplicaResponse leader) {
+    private static HealthIssue silent(ObservedReplica each, long millis, DescribeReplicaResponse leader) {
         List<MemberInfo> voters =
                 leader.getMembersList().stream().filter(MemberInfo::getVoter).toList();
         long answering = voters.stream()
-                .filter(voter -> SeenReplica.progress(leader, voter.getReplicaId())
+                .filter(voter -> ObservedReplica.progress(leader, voter.getReplicaId())
                         .filter(PeerProgress::getSilent)
                         .isEmpty())
                 .count();
         long spare = Math.max(0, answering - (voters.size() / 2 + 1));
-        ObjectNode figures = Json.object().put("silentMillis", millis).put("spare", spare);
-        return new Trouble(
-                TroubleKind.REPLICA_DOWN,
+        ObjectNode figures = JsonDocuments.object().put("silentMillis", millis).put("spare", spare);
+        return new HealthIssue(
+                HealthIssueKind.REPLICA_DOWN,
                 each.name(),
-                "replica " + each.name() + " has been unresponsive for " + Words.span(millis / 1e3)
+                "replica " + each.name() + " has been unresponsive for " + TextFormatting.span(millis / 1e3)
                         + ". No data is lost; "
                         + (spare == 0
                                 ? "if one more replica fails, writes stop."
@@ -249,41 +253,43 @@ public record ClusterHealth(List<Trouble> troubles) {
                 figures.put("runs", each.own().isPresent()));
     }
 
-    private static List<Trouble> of(SeenReplica each, DescribeReplicaResponse own, List<SeenReplica> seen) {
+    private static List<HealthIssue> of(ObservedReplica each, DescribeReplicaResponse own, List<ObservedReplica> seen) {
         if (each.lostItsStore(seen)) {
-            return List.of(each.trouble(
-                    TroubleKind.DATA_LOST,
+            return List.of(each.issue(
+                    HealthIssueKind.DATA_LOST,
                     " has lost its data: its data directory was emptied or its disk was replaced. Its ID"
                             + " cannot be reused. Start a replica with a new ID N, then run 'argosy raft replace --replica "
                             + each.replica().replicaId() + " --with N --peer HOST:PORT'"));
         }
-        List<Trouble> troubles = new ArrayList<>(new Strain(each, own).troubles(seen));
+        List<HealthIssue> troubles = new ArrayList<>(new ReplicaOverloadCheck(each, own).issues(seen));
         if (!own.getKeptOut().isEmpty()) {
             troubles.add(
-                    each.trouble(TroubleKind.NAME_TAKEN, " is rejected by the other replicas: " + own.getKeptOut()));
+                    each.issue(HealthIssueKind.NAME_TAKEN, " is rejected by the other replicas: " + own.getKeptOut()));
         }
         if (own.getDiskState().equals("FULL")) {
-            troubles.add(each.trouble(
-                    TroubleKind.NO_ROOM,
+            troubles.add(each.issue(
+                    HealthIssueKind.NO_ROOM,
                     " rejects new messages for all topics: " + whyFull(own)
                             + " It recovers automatically once there is free space"));
         }
-        wrongClock(own).ifPresent(text -> troubles.add(each.trouble(TroubleKind.CLOCK_WRONG, ": " + text)));
+        wrongClock(own).ifPresent(text -> troubles.add(each.issue(HealthIssueKind.CLOCK_WRONG, ": " + text)));
         if (own.getDamageCount() > 0) {
-            troubles.add(each.trouble(TroubleKind.DAMAGE, " " + damage(own)));
+            troubles.add(each.issue(HealthIssueKind.DAMAGE, " " + damage(own)));
         }
-        catchingUp(each, own, seen).ifPresent(text -> troubles.add(each.trouble(TroubleKind.REPLICA_CATCHES_UP, text)));
+        catchingUp(each, own, seen)
+                .ifPresent(text -> troubles.add(each.issue(HealthIssueKind.REPLICA_CATCHES_UP, text)));
         return troubles;
     }
 
-    private static Optional<String> catchingUp(SeenReplica each, DescribeReplicaResponse own, List<SeenReplica> seen) {
+    private static Optional<String> catchingUp(
+            ObservedReplica each, DescribeReplicaResponse own, List<ObservedReplica> seen) {
         if (own.hasCatchup()) {
             return Optional.of(" is fetching " + progress(own.getCatchup()));
         }
         if (own.getHollow() && own.getDamageCount() == 0) {
             return Optional.of(" is missing the log before entry " + own.getFirstIndex());
         }
-        return SeenReplica.leaderOf(each.group(), seen)
+        return ObservedReplica.leaderOf(each.group(), seen)
                 .flatMap(leader -> each.learner(leader)
                         .filter(peer -> !peer.getCaughtUp())
                         .map(peer -> " is catching up: it has entries up to " + peer.getMatchIndex() + " of "
@@ -302,10 +308,10 @@ public record ClusterHealth(List<Trouble> troubles) {
 
     private static Optional<String> wrongClock(DescribeReplicaResponse own) {
         long aheadMillis = own.getClockAheadMillis();
-        if (Math.abs(aheadMillis) / 1e3 <= Limit.CLOCK_SECONDS.value()) {
+        if (Math.abs(aheadMillis) / 1e3 <= AlertThreshold.CLOCK_SECONDS.value()) {
             return Optional.empty();
         }
-        String off = "the clock of its machine is " + Words.span(Math.abs(aheadMillis) / 1e3)
+        String off = "the clock of its machine is " + TextFormatting.span(Math.abs(aheadMillis) / 1e3)
                 + (aheadMillis > 0 ? " ahead of " : " behind ");
         return Optional.of(
                 own.getClocksCompared() > 2
@@ -316,8 +322,8 @@ public record ClusterHealth(List<Trouble> troubles) {
     }
 
     /** Returns the shutdown reason that an unreachable replica sent to its peers before it stopped. */
-    public static Optional<StoppedReplica> lastWords(SeenReplica gone, List<SeenReplica> seen) {
-        return lastWords(gone.replica().replicaId(), answers(gone.group(), seen));
+    public static Optional<StoppedReplica> stopReason(ObservedReplica gone, List<ObservedReplica> seen) {
+        return stopReason(gone.replica().replicaId(), answers(gone.group(), seen));
     }
 
     /**
@@ -325,14 +331,14 @@ public record ClusterHealth(List<Trouble> troubles) {
      *
      * @param answers the statuses of the other replicas in its broker group
      */
-    public static Optional<StoppedReplica> lastWords(int replicaId, List<DescribeReplicaResponse> answers) {
+    public static Optional<StoppedReplica> stopReason(int replicaId, List<DescribeReplicaResponse> answers) {
         return answers.stream()
                 .flatMap(own -> own.getStoppedList().stream())
                 .filter(stopped -> stopped.getReplicaId() == replicaId)
                 .min(Comparator.comparingLong(StoppedReplica::getAgeMillis));
     }
 
-    private static List<DescribeReplicaResponse> answers(Group group, List<SeenReplica> seen) {
+    private static List<DescribeReplicaResponse> answers(Group group, List<ObservedReplica> seen) {
         return seen.stream()
                 .filter(each -> each.group().equals(group))
                 .flatMap(each -> each.own().stream())
@@ -356,12 +362,12 @@ public record ClusterHealth(List<Trouble> troubles) {
      * Describes a missing leader. The replicas' own reports take precedence, because name servers learn of a lost
      * leader late.
      */
-    private static Optional<String> leaderless(Group group, List<SeenReplica> seen) {
+    private static Optional<String> leaderless(Group group, List<ObservedReplica> seen) {
         List<DescribeReplicaResponse> answers = answers(group, seen);
         String has = "broker group " + group.name() + " has ";
         if (answers.stream().allMatch(own -> own.getLeaderId() == 0)) {
-            Optional<String> lacks =
-                    Leaderless.knowsMost(answers).map(knowing -> has + Leaderless.problem(knowing, answers));
+            Optional<String> lacks = NoLeaderDiagnosis.mostCurrent(answers)
+                    .map(knowing -> has + NoLeaderDiagnosis.problem(knowing, answers));
             if (lacks.isPresent()) {
                 return lacks;
             }

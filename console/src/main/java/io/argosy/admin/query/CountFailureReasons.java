@@ -1,15 +1,15 @@
 package io.argosy.admin.query;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.argosy.admin.ClusterAccess;
-import io.argosy.admin.EachBrokerGroup;
-import io.argosy.admin.QueueReading;
-import io.argosy.admin.format.Fields;
-import io.argosy.admin.format.Json;
-import io.argosy.admin.format.Look;
+import io.argosy.admin.BrokerGroupFanOut;
+import io.argosy.admin.ClusterConnectionConfig;
+import io.argosy.admin.TopicBrowser;
+import io.argosy.admin.format.ColumnLayout;
+import io.argosy.admin.format.JsonDocuments;
+import io.argosy.admin.format.OutputFields;
 import io.argosy.client.PullConsumer;
 import io.argosy.client.QueueRef;
-import io.argosy.wire.name.LetterProperties;
+import io.argosy.wire.name.DeadLetterProperties;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -22,7 +22,7 @@ import java.util.function.Consumer;
  *
  * @param count the maximum number of messages to read from each queue, newest first
  */
-public record CountFailureReasons(String group, long count) implements Query<CountFailureReasons.Result> {
+public record CountFailureReasons(String group, long count) implements ClusterQuery<CountFailureReasons.Result> {
 
     public static final long COUNT_DEFAULT = 10_000;
 
@@ -31,7 +31,7 @@ public record CountFailureReasons(String group, long count) implements Query<Cou
      *
      * @param causes the counts, most frequent cause first
      */
-    public record Result(String group, long stored, long read, List<Letters> causes) implements Report {
+    public record Result(String group, long stored, long read, List<CauseCount> causes) implements QueryResult {
         @Override
         public String kind() {
             return "DeadLetterReasons";
@@ -39,8 +39,10 @@ public record CountFailureReasons(String group, long count) implements Query<Cou
 
         @Override
         public ObjectNode json() {
-            ObjectNode body =
-                    Json.object().put("name", group).put("letters", stored).put("lookedAt", read);
+            ObjectNode body = JsonDocuments.object()
+                    .put("name", group)
+                    .put("letters", stored)
+                    .put("lookedAt", read);
             return body.set("reasons", FIELDS.array(causes));
         }
     }
@@ -53,9 +55,9 @@ public record CountFailureReasons(String group, long count) implements Query<Cou
     public record Cause(String topic, String reason, String failureKind) {
         public static Cause of(Map<String, String> properties) {
             return new Cause(
-                    properties.getOrDefault(LetterProperties.ORIGIN_TOPIC, "?"),
-                    properties.getOrDefault(LetterProperties.REASON, "?"),
-                    properties.getOrDefault(LetterProperties.FAILURE_KIND, ""));
+                    properties.getOrDefault(DeadLetterProperties.ORIGIN_TOPIC, "?"),
+                    properties.getOrDefault(DeadLetterProperties.REASON, "?"),
+                    properties.getOrDefault(DeadLetterProperties.FAILURE_KIND, ""));
         }
     }
 
@@ -64,9 +66,9 @@ public record CountFailureReasons(String group, long count) implements Query<Cou
      *
      * @param failure the full failure text if all messages share it, and otherwise the normalized text
      */
-    public record Letters(Cause cause, String failure, long count, Instant first, Instant last) {
-        Letters and(Letters others) {
-            return new Letters(
+    public record CauseCount(Cause cause, String failure, long count, Instant first, Instant last) {
+        CauseCount and(CauseCount others) {
+            return new CauseCount(
                     cause,
                     failure.equals(others.failure) ? failure : cause.failureKind,
                     count + others.count,
@@ -78,23 +80,23 @@ public record CountFailureReasons(String group, long count) implements Query<Cou
     /** Identifies the original message, which all its dead-letter copies share. */
     private record Origin(String topic, String messageId) {}
 
-    public static final Fields<Letters> FIELDS = new Fields<Letters>()
+    public static final OutputFields<CauseCount> FIELDS = new OutputFields<CauseCount>()
             .both("TOPIC", "topic", letters -> letters.cause.topic)
-            .both("REASON", "reason", letters -> letters.cause.reason, Look.PLAIN.at(2))
-            .both("LETTERS", "letters", Letters::count)
-            .both("FIRST", "first", letters -> letters.first, Look.PLAIN.leftOut(1))
-            .both("LAST", "last", letters -> letters.last, Look.PLAIN.leftOut(2))
-            .column("FAILURE", Letters::failure, Look.SPARSE.broken())
-            .said("failure", Letters::failure)
-            .said("failureKind", letters -> letters.cause.failureKind);
+            .both("REASON", "reason", letters -> letters.cause.reason, ColumnLayout.PLAIN.at(2))
+            .both("LETTERS", "letters", CauseCount::count)
+            .both("FIRST", "first", letters -> letters.first, ColumnLayout.PLAIN.leftOut(1))
+            .both("LAST", "last", letters -> letters.last, ColumnLayout.PLAIN.leftOut(2))
+            .column("FAILURE", CauseCount::failure, ColumnLayout.SPARSE.wrapped())
+            .jsonIfSet("failure", CauseCount::failure)
+            .jsonIfSet("failureKind", letters -> letters.cause.failureKind);
 
     /** Starts reading at the newest messages of each queue, and counts all stored messages. */
-    private static final class Newest implements QueueReading.Start {
+    private static final class NewestMessagesStart implements TopicBrowser.StartPosition {
         private final long countMax;
         private long all;
         private long read;
 
-        Newest(long countMax) {
+        NewestMessagesStart(long countMax) {
             this.countMax = countMax;
         }
 
@@ -108,26 +110,26 @@ public record CountFailureReasons(String group, long count) implements Query<Cou
     }
 
     @Override
-    public Result run(ClusterAccess cluster, EachBrokerGroup each) {
-        Newest newest = new Newest(count);
-        Map<Cause, Letters> causes = new HashMap<>();
-        Map<Origin, Letters> last = new HashMap<>();
-        Consumer<Letters> counted = letter -> causes.merge(letter.cause, letter, Letters::and);
-        LetterReading.read(cluster, group, newest, letter -> {
+    public Result run(ClusterConnectionConfig cluster, BrokerGroupFanOut each) {
+        NewestMessagesStart newest = new NewestMessagesStart(count);
+        Map<Cause, CauseCount> causes = new HashMap<>();
+        Map<Origin, CauseCount> last = new HashMap<>();
+        Consumer<CauseCount> counted = letter -> causes.merge(letter.cause, letter, CauseCount::and);
+        DeadLetterQueueReader.read(cluster, group, newest, letter -> {
             newest.read++;
             Cause cause = Cause.of(letter.properties());
-            String failure = letter.properties().getOrDefault(LetterProperties.FAILURE, "");
-            Letters before = last.put(
+            String failure = letter.properties().getOrDefault(DeadLetterProperties.FAILURE, "");
+            CauseCount before = last.put(
                     new Origin(cause.topic, letter.messageId()),
-                    new Letters(cause, failure, 1, letter.storedAt(), letter.storedAt()));
-            if (before != null && !letter.properties().containsKey(LetterProperties.RETURNS)) {
+                    new CauseCount(cause, failure, 1, letter.storedAt(), letter.storedAt()));
+            if (before != null && !letter.properties().containsKey(DeadLetterProperties.REDRIVES)) {
                 counted.accept(before); // Not a redrive: the message was sent or consumed twice, so both copies count.
             }
             return true;
         });
         last.values().forEach(counted);
-        List<Letters> sorted = causes.values().stream()
-                .sorted(Comparator.comparingLong(Letters::count)
+        List<CauseCount> sorted = causes.values().stream()
+                .sorted(Comparator.comparingLong(CauseCount::count)
                         .reversed()
                         .thenComparing(letters -> letters.cause.topic)
                         .thenComparing(letters -> letters.cause.reason)

@@ -2,9 +2,9 @@ package io.argosy.admin.query;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.argosy.admin.AdminClient;
+import io.argosy.admin.BrokerGroupFanOut;
 import io.argosy.admin.CommandFailure;
-import io.argosy.admin.EachBrokerGroup;
-import io.argosy.admin.format.Json;
+import io.argosy.admin.format.JsonDocuments;
 import io.argosy.proto.v1.DescribeCallerRequest;
 import io.argosy.proto.v1.DescribeCallerResponse;
 import java.util.ArrayList;
@@ -16,13 +16,13 @@ import java.util.function.Supplier;
  * Returns the user that requests authenticate as. The broker group with the strictest access mode decides, because a
  * new or recovering broker group may not have the users yet.
  */
-public record DescribeCaller() implements Query.Admin<DescribeCaller.Result> {
+public record DescribeCaller() implements ClusterQuery.Admin<DescribeCaller.Result> {
 
     /** The response assumed for brokers that predate access control and accept only the cluster secret. */
     private static final DescribeCallerResponse UNGUARDED =
             DescribeCallerResponse.newBuilder().setSuperuser(true).build();
 
-    public record Result(DescribeCallerResponse caller) implements Report {
+    public record Result(DescribeCallerResponse caller) implements QueryResult {
         @Override
         public String kind() {
             return "Caller";
@@ -30,26 +30,26 @@ public record DescribeCaller() implements Query.Admin<DescribeCaller.Result> {
 
         @Override
         public ObjectNode json() {
-            return Json.object()
+            return JsonDocuments.object()
                     .put("user", caller.getUser())
                     .put("superuser", caller.getSuperuser())
-                    .put("access", Enforcement.of(caller.getAccess()).word());
+                    .put("access", AccessControlMode.of(caller.getAccess()).word());
         }
     }
 
     @Override
-    public Result run(AdminClient admin, EachBrokerGroup each) {
+    public Result run(AdminClient admin, BrokerGroupFanOut each) {
         List<DescribeCallerResponse> answers = new ArrayList<>();
         CommandFailure failure = CommandFailure.unreachable(
                 "there is no broker group to query; start the brokers, then check 'argosy cluster status'");
 
         DescribeCallerRequest request = DescribeCallerRequest.getDefaultInstance();
         for (Supplier<DescribeCallerResponse> answer :
-                admin.atOnce(admin.groups(), group -> admin.ask(group, stub -> stub.describeCaller(request)))) {
+                admin.inParallel(admin.groups(), group -> admin.ask(group, stub -> stub.describeCaller(request)))) {
             try {
                 answers.add(answer.get());
             } catch (CommandFailure e) {
-                if (e.isOfOlderBroker()) {
+                if (e.isUnsupported()) {
                     answers.add(UNGUARDED);
                 }
                 failure = e; // Thrown if no broker group responds.
@@ -57,7 +57,7 @@ public record DescribeCaller() implements Query.Admin<DescribeCaller.Result> {
         }
         CommandFailure last = failure;
         return answers.stream()
-                .max(Comparator.comparing(answer -> Enforcement.of(answer.getAccess())))
+                .max(Comparator.comparing(answer -> AccessControlMode.of(answer.getAccess())))
                 .map(Result::new)
                 .orElseThrow(() -> last);
     }

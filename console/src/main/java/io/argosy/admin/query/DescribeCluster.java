@@ -3,19 +3,19 @@ package io.argosy.admin.query;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.argosy.admin.AdminClient;
-import io.argosy.admin.AdminClient.Said;
-import io.argosy.admin.ClusterAccess;
-import io.argosy.admin.ClusterClient;
+import io.argosy.admin.AdminClient.ReplicaResult;
+import io.argosy.admin.BrokerGroupFanOut;
+import io.argosy.admin.ClusterConnectionConfig;
 import io.argosy.admin.CommandFailure;
-import io.argosy.admin.EachBrokerGroup;
-import io.argosy.admin.format.Fields;
-import io.argosy.admin.format.Json;
-import io.argosy.admin.format.Look;
-import io.argosy.admin.health.ClientAddresses;
+import io.argosy.admin.RetryingClusterClient;
+import io.argosy.admin.format.ColumnLayout;
+import io.argosy.admin.format.JsonDocuments;
+import io.argosy.admin.format.OutputFields;
+import io.argosy.admin.health.AdvertisedAddressCheck;
 import io.argosy.admin.health.ClusterHealth;
-import io.argosy.admin.health.SeenReplica;
-import io.argosy.admin.health.ServerSecrets;
-import io.argosy.admin.health.Trouble;
+import io.argosy.admin.health.ClusterSecretCheck;
+import io.argosy.admin.health.HealthIssue;
+import io.argosy.admin.health.ObservedReplica;
 import io.argosy.client.ClusterDescription;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.proto.v1.Catchup;
@@ -31,17 +31,17 @@ import java.util.function.Function;
  *
  * @param withGroups whether to check consumer groups and dead-letter queues too
  */
-public record DescribeCluster(boolean withGroups) implements Query<DescribeCluster.Result> {
+public record DescribeCluster(boolean withGroups) implements ClusterQuery<DescribeCluster.Result> {
 
     /**
      * The status of all replicas, and the cluster's health issues.
      *
      * @param lacks why the user sees only replica names and leaders; empty if the user sees everything
      */
-    public record Result(ClusterDescription cluster, List<SeenReplica> seen, ClusterHealth health, String lacks)
-            implements Report {
-        public List<Row> rows() {
-            return seen.stream().map(each -> new Row(each, seen)).toList();
+    public record Result(ClusterDescription cluster, List<ObservedReplica> seen, ClusterHealth health, String lacks)
+            implements QueryResult {
+        public List<ReplicaRow> rows() {
+            return seen.stream().map(each -> new ReplicaRow(each, seen)).toList();
         }
 
         @Override
@@ -51,7 +51,8 @@ public record DescribeCluster(boolean withGroups) implements Query<DescribeClust
 
         @Override
         public ObjectNode json() {
-            ObjectNode body = Json.object().put("healthy", health.problems().isEmpty());
+            ObjectNode body =
+                    JsonDocuments.object().put("healthy", health.problems().isEmpty());
             health.problems().forEach(body.putArray("problems")::add);
             ArrayNode groups = body.putArray("groups");
             for (Group group : cluster.groups()) {
@@ -59,7 +60,7 @@ public record DescribeCluster(boolean withGroups) implements Query<DescribeClust
                         .put("name", group.name())
                         .put("uuid", group.uuid())
                         .put("term", group.term())
-                        .put("leaderId", SeenReplica.leaderId(group, seen).orElse(0))
+                        .put("leaderId", ObservedReplica.leaderId(group, seen).orElse(0))
                         .put("leaving", group.leaving())
                         .set(
                                 "replicas",
@@ -78,60 +79,60 @@ public record DescribeCluster(boolean withGroups) implements Query<DescribeClust
     }
 
     @Override
-    public Result run(ClusterAccess access, EachBrokerGroup each) {
+    public Result run(ClusterConnectionConfig access, BrokerGroupFanOut each) {
         ClusterDescription cluster;
-        try (ClusterClient client = access.client()) {
+        try (RetryingClusterClient client = access.client()) {
             cluster = client.describe();
         }
-        List<SeenReplica> seen = names(cluster.groups());
-        List<Trouble> waiting = List.of();
+        List<ObservedReplica> seen = names(cluster.groups());
+        List<HealthIssue> waiting = List.of();
         String lacks = "";
         if (access.isOperator()) {
             try (AdminClient admin = access.admin()) {
                 try {
                     seen = ask(admin, cluster.groups());
                 } catch (CommandFailure e) {
-                    if (admin.hasSecret() || !e.isRefused()) {
+                    if (admin.hasSecret() || !e.isRejected()) {
                         throw e;
                     }
                     lacks = e.getMessage();
                     each.say("only replica names and leaders are shown: " + lacks);
                 }
-                waiting = WaitingMessages.troubles(admin, seen, withGroups);
+                waiting = BacklogHealthCheck.troubles(admin, seen, withGroups);
             }
         } else {
             each.say("only replica names and leaders are shown. To also see Raft terms, lag, disks, consumer"
                     + " groups and transactions, pass --secret-file or --user");
         }
         ClusterHealth health = ClusterHealth.of(cluster, seen)
-                .and(ClientAddresses.troubles(seen))
+                .and(AdvertisedAddressCheck.issues(seen))
                 .and(waiting);
         return new Result(cluster, seen, health, lacks);
     }
 
-    private static List<SeenReplica> names(List<Group> groups) {
+    private static List<ObservedReplica> names(List<Group> groups) {
         return groups.stream()
                 .flatMap(group -> group.replicas().stream()
-                        .map(replica -> new SeenReplica(
+                        .map(replica -> new ObservedReplica(
                                 group, replica, Optional.empty(), replica.connected() ? "" : "not connected")))
                 .toList();
     }
 
     /** Queries all replicas. Fails if none returns a status and at least one rejects the credentials. */
-    private static List<SeenReplica> ask(AdminClient admin, List<Group> groups) {
-        List<SeenReplica> seen = new ArrayList<>();
+    private static List<ObservedReplica> ask(AdminClient admin, List<Group> groups) {
+        List<ObservedReplica> seen = new ArrayList<>();
         List<CommandFailure> refusals = new ArrayList<>();
-        var answers = admin.atOnce(groups, admin::describeEach);
+        var answers = admin.inParallel(groups, admin::describeEach);
         for (int i = 0; i < groups.size(); i++) {
             Group group = groups.get(i);
-            for (Said<DescribeReplicaResponse> said : answers.get(i).get()) {
+            for (ReplicaResult<DescribeReplicaResponse> said : answers.get(i).get()) {
                 said.failure().filter(why -> said.refused()).ifPresent(refusals::add);
                 String problem = said.refused() && admin.hasSecret()
-                        ? ServerSecrets.ANOTHER + ", so it cannot join the cluster" + ServerSecrets.CORRECT
+                        ? ClusterSecretCheck.DIFFERS + ", so it cannot join the cluster" + ClusterSecretCheck.CORRECT
                         : said.failure()
                                 .map(why -> String.valueOf(why.getMessage()))
                                 .orElse("");
-                seen.add(new SeenReplica(group, said.replica(), said.answer(), problem));
+                seen.add(new ObservedReplica(group, said.replica(), said.answer(), problem));
             }
         }
         if (!refusals.isEmpty() && seen.stream().allMatch(each -> each.own().isEmpty())) {
@@ -145,7 +146,7 @@ public record DescribeCluster(boolean withGroups) implements Query<DescribeClust
      *
      * @param all all replicas of the cluster, including this one
      */
-    public record Row(SeenReplica each, List<SeenReplica> all) {
+    public record ReplicaRow(ObservedReplica each, List<ObservedReplica> all) {
 
         <V> Optional<V> own(Function<DescribeReplicaResponse, V> value) {
             return each.own().map(value);
@@ -175,28 +176,32 @@ public record DescribeCluster(boolean withGroups) implements Query<DescribeClust
         }
     }
 
-    private static final Fields<Catchup> CATCHUP = new Fields<Catchup>()
+    private static final OutputFields<Catchup> CATCHUP = new OutputFields<Catchup>()
             .json("what", Catchup::getWhat)
             .json("from", Catchup::getFromReplica)
             .json("doneBytes", Catchup::getDoneBytes)
             .json("totalBytes", Catchup::getTotalBytes);
 
-    private static final Fields<DamageReport> DAMAGE = new Fields<DamageReport>()
+    private static final OutputFields<DamageReport> DAMAGE = new OutputFields<DamageReport>()
             .json("file", DamageReport::getFile)
             .json("fromIndex", DamageReport::getFromIndex)
             .json("toIndex", DamageReport::getToIndex)
             .json("detail", DamageReport::getDetail);
 
     /** The layout of columns that show "-" for a replica that did not respond. */
-    private static final Look OWN = Look.PLAIN.orElse("-");
+    private static final ColumnLayout OWN = ColumnLayout.PLAIN.orElse("-");
 
-    public static final Fields<Row> REPLICAS = new Fields<Row>()
+    public static final OutputFields<ReplicaRow> REPLICAS = new OutputFields<ReplicaRow>()
             .column("REPLICA", row -> row.each.name())
             .json("replicaId", row -> row.each.replica().replicaId())
-            .both("CLIENT ADDRESS", "clientAddress", row -> row.each.replica().clientAddress(), Look.PLAIN.leftOut(6))
+            .both(
+                    "CLIENT ADDRESS",
+                    "clientAddress",
+                    row -> row.each.replica().clientAddress(),
+                    ColumnLayout.PLAIN.leftOut(6))
             .json("adminAddress", row -> row.each.replica().adminAddress())
             .json("role", row -> row.each.role(row.all))
-            .column("ROLE", Row::role)
+            .column("ROLE", ReplicaRow::role)
             .json("problem", row -> row.each.problem())
             .json("silentMillis", row -> row.each.silence(row.all))
             .both("TERM", "term", row -> row.own(DescribeReplicaResponse::getTerm), OWN.leftOut(3))
@@ -215,7 +220,7 @@ public record DescribeCluster(boolean withGroups) implements Query<DescribeClust
                             .own()
                             .filter(own -> own.getDiskBytes() > 0)
                             .map(DescribeReplicaResponse::getDiskFreeBytes))
-            .column("DISK", Row::disk)
+            .column("DISK", ReplicaRow::disk)
             .json("uptimeMillis", row -> row.own(DescribeReplicaResponse::getUptimeMillis))
             .json("clockAheadMillis", row -> row.own(DescribeReplicaResponse::getClockAheadMillis))
             .json("argosy", row -> row.own(DescribeReplicaResponse::getVersion))

@@ -2,13 +2,13 @@ package io.argosy.admin.query;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.argosy.admin.AdminClient;
-import io.argosy.admin.EachBrokerGroup;
-import io.argosy.admin.EachBrokerGroup.Part;
-import io.argosy.admin.format.Fields;
-import io.argosy.admin.format.Json;
-import io.argosy.admin.format.Look;
-import io.argosy.admin.health.GroupSum;
-import io.argosy.admin.health.GroupTroubles;
+import io.argosy.admin.BrokerGroupFanOut;
+import io.argosy.admin.BrokerGroupFanOut.GroupResult;
+import io.argosy.admin.format.ColumnLayout;
+import io.argosy.admin.format.JsonDocuments;
+import io.argosy.admin.format.OutputFields;
+import io.argosy.admin.health.AggregatedGroupStats;
+import io.argosy.admin.health.ConsumerGroupHealthRules;
 import io.argosy.proto.v1.AbsentFilter;
 import io.argosy.proto.v1.DescribeGroupResponse;
 import io.argosy.proto.v1.FailingMessage;
@@ -27,16 +27,16 @@ import java.util.TreeSet;
 import java.util.function.Function;
 
 /** Describes the offsets, failures, filters and settings of a consumer group in all broker groups. */
-public record DescribeGroup(String name) implements Query.Admin<DescribeGroup.Result> {
+public record DescribeGroup(String name) implements ClusterQuery.Admin<DescribeGroup.Result> {
 
     /**
      * The consumer group's offsets in one queue.
      *
      * @param oneOfMany whether several broker groups have the consumer group
      */
-    public record Progress(GroupQueueInfo queue, String brokerGroup, boolean oneOfMany) {}
+    public record QueueOffsets(GroupQueueInfo queue, String brokerGroup, boolean oneOfMany) {}
 
-    public static final Fields<Progress> PROGRESS = new Fields<Progress>()
+    public static final OutputFields<QueueOffsets> PROGRESS = new OutputFields<QueueOffsets>()
             .both("TOPIC", "topic", row -> row.queue.getTopic())
             .both("QUEUE", "queueId", row -> row.queue.getQueueId())
             .json("minOffset", row -> row.queue.getMinOffset())
@@ -44,54 +44,58 @@ public record DescribeGroup(String name) implements Query.Admin<DescribeGroup.Re
                     "MAX OFFSET",
                     "maxOffset",
                     row -> row.queue.getMaxOffset(),
-                    Look.PLAIN.at(5).leftOut(3))
+                    ColumnLayout.PLAIN.at(5).leftOut(3))
             .both("DONE BELOW", "baseOffset", row -> row.queue.getBaseOffset())
             .both(
                     "DONE ABOVE",
                     "acknowledgedAboveBase",
                     row -> row.queue.getAcknowledgedAboveBase(),
-                    Look.PLAIN.leftOut(2))
-            .both("IN FLIGHT", "inFlight", row -> row.queue.getInFlight(), Look.PLAIN.leftOut(5))
+                    ColumnLayout.PLAIN.leftOut(2))
+            .both("IN FLIGHT", "inFlight", row -> row.queue.getInFlight(), ColumnLayout.PLAIN.leftOut(5))
             .both("LAG", "lag", row -> row.queue.getLag())
-            .both("DELETED UNREAD", "deletedUnread", row -> row.queue.getDeletedUnread(), Look.PLAIN.leftOut(1))
-            .json("brokerGroup", Progress::brokerGroup)
-            .column("BROKER GROUP", row -> row.oneOfMany ? row.brokerGroup : "", Look.SPARSE.leftOut(4));
+            .both("DELETED UNREAD", "deletedUnread", row -> row.queue.getDeletedUnread(), ColumnLayout.PLAIN.leftOut(1))
+            .json("brokerGroup", QueueOffsets::brokerGroup)
+            .column("BROKER GROUP", row -> row.oneOfMany ? row.brokerGroup : "", ColumnLayout.SPARSE.leftOut(4));
 
-    public record Failing(FailingMessage message, String brokerGroup) {}
+    public record FailingMessageRow(FailingMessage message, String brokerGroup) {}
 
-    public static final Fields<Failing> FAILING = new Fields<Failing>()
+    public static final OutputFields<FailingMessageRow> FAILING = new OutputFields<FailingMessageRow>()
             .both("TOPIC", "topic", row -> row.message.getTopic())
             .both("QUEUE", "queueId", row -> row.message.getQueueId())
             .both("OFFSET", "offset", row -> row.message.getOffset())
-            .both("ATTEMPT", "attempts", row -> row.message.getAttempts(), Look.PLAIN.leftOut(2))
-            .both("NEXT ATTEMPT FROM", "until", row -> GroupTroubles.until(row.message), Look.PLAIN.leftOut(1))
-            .said("messageId", row -> row.message.getMessageId())
+            .both("ATTEMPT", "attempts", row -> row.message.getAttempts(), ColumnLayout.PLAIN.leftOut(2))
+            .both(
+                    "NEXT ATTEMPT FROM",
+                    "until",
+                    row -> ConsumerGroupHealthRules.until(row.message),
+                    ColumnLayout.PLAIN.leftOut(1))
+            .jsonIfSet("messageId", row -> row.message.getMessageId())
             .json("keys", row -> row.message.getKeysList())
-            .column("KEYS", row -> String.join(" ", row.message.getKeysList()), Look.SPARSE)
-            .json("brokerGroup", Failing::brokerGroup);
+            .column("KEYS", row -> String.join(" ", row.message.getKeysList()), ColumnLayout.SPARSE)
+            .json("brokerGroup", FailingMessageRow::brokerGroup);
 
-    public record Failure(GroupFailure counted, String brokerGroup) {}
+    public record FailureCountRow(GroupFailure counted, String brokerGroup) {}
 
-    private static final Fields<Failure> FAILURES = new Fields<Failure>()
+    private static final OutputFields<FailureCountRow> FAILURES = new OutputFields<FailureCountRow>()
             .json("topic", row -> row.counted.getTopic())
             .json("failure", row -> row.counted.getFailure())
             .json("messages", row -> row.counted.getMessages())
             .json("more", row -> row.counted.getMore())
-            .json("brokerGroup", Failure::brokerGroup);
+            .json("brokerGroup", FailureCountRow::brokerGroup);
 
-    private static final Fields<GroupFilter> FILTERS = new Fields<GroupFilter>()
+    private static final OutputFields<GroupFilter> FILTERS = new OutputFields<GroupFilter>()
             .json("topic", GroupFilter::getTopic)
             .json("expression", GroupFilter::getExpression)
             .json("sql", GroupFilter::getSql);
 
-    static final Fields<RefusedFilter> REFUSED = new Fields<RefusedFilter>()
+    static final OutputFields<RefusedFilter> REFUSED = new OutputFields<RefusedFilter>()
             .json("client", RefusedFilter::getClientId)
             .json("topic", RefusedFilter::getTopic)
             .json("expression", RefusedFilter::getExpression)
             .json("sql", RefusedFilter::getSql)
             .json("reason", RefusedFilter::getReason);
 
-    static final Fields<MemberConflict> CONFLICTS = new Fields<MemberConflict>()
+    static final OutputFields<MemberConflict> CONFLICTS = new OutputFields<MemberConflict>()
             .json("kind", conflict -> conflict.getKind().name())
             .json("topic", MemberConflict::getTopic)
             .json("client", MemberConflict::getClientId)
@@ -99,23 +103,23 @@ public record DescribeGroup(String name) implements Query.Admin<DescribeGroup.Re
             .json("otherClient", MemberConflict::getOtherClientId)
             .json("otherDetail", MemberConflict::getOtherDetail);
 
-    public record Absent(AbsentFilter filter, String brokerGroup) {
+    public record OfflineFilterRow(AbsentFilter filter, String brokerGroup) {
         public Instant since() {
             return Instant.ofEpochMilli(filter.getSinceMillis());
         }
     }
 
-    private static final Fields<Absent> ABSENT = new Fields<Absent>()
+    private static final OutputFields<OfflineFilterRow> ABSENT = new OutputFields<OfflineFilterRow>()
             .json("topic", row -> row.filter.getTopic())
             .json("expression", row -> row.filter.getExpression())
             .json("sql", row -> row.filter.getSql())
-            .json("since", Absent::since)
+            .json("since", OfflineFilterRow::since)
             .json("messages", row -> row.filter.getMessages())
             .json("more", row -> row.filter.getMore())
-            .json("brokerGroup", Absent::brokerGroup);
+            .json("brokerGroup", OfflineFilterRow::brokerGroup);
 
     @Override
-    public Result run(AdminClient admin, EachBrokerGroup each) {
+    public Result run(AdminClient admin, BrokerGroupFanOut each) {
         return new Result(
                 name,
                 each.ask(admin, each.groups(admin), where -> admin.at(where).describeGroup(name)));
@@ -126,32 +130,33 @@ public record DescribeGroup(String name) implements Query.Admin<DescribeGroup.Re
      *
      * @param parts the response of each broker group that has the consumer group
      */
-    public record Result(String name, List<Part<DescribeGroupResponse>> parts) implements Report {
+    public record Result(String name, List<GroupResult<DescribeGroupResponse>> parts) implements QueryResult {
 
-        public List<Progress> queues() {
-            return EachBrokerGroup.rows(
+        public List<QueueOffsets> queues() {
+            return BrokerGroupFanOut.rows(
                     parts,
                     DescribeGroupResponse::getQueuesList,
-                    (queue, where) -> new Progress(queue, where, parts.size() > 1));
+                    (queue, where) -> new QueueOffsets(queue, where, parts.size() > 1));
         }
 
         public long lag() {
             return queues().stream().mapToLong(row -> row.queue.getLag()).sum();
         }
 
-        public List<Failing> failing() {
-            return EachBrokerGroup.rows(parts, DescribeGroupResponse::getFailingList, Failing::new);
+        public List<FailingMessageRow> failing() {
+            return BrokerGroupFanOut.rows(parts, DescribeGroupResponse::getFailingList, FailingMessageRow::new);
         }
 
         /** Returns the failure counts, most frequent first. */
-        public List<Failure> failures() {
-            List<Failure> failures = EachBrokerGroup.rows(parts, DescribeGroupResponse::getFailuresList, Failure::new);
+        public List<FailureCountRow> failures() {
+            List<FailureCountRow> failures =
+                    BrokerGroupFanOut.rows(parts, DescribeGroupResponse::getFailuresList, FailureCountRow::new);
             failures.sort(Comparator.comparingLong(row -> -row.counted.getMessages()));
             return failures;
         }
 
         public List<MemberConflict> conflicts() {
-            return GroupSum.oncePerMistake(all(DescribeGroupResponse::getConflictsList));
+            return AggregatedGroupStats.distinctConflicts(all(DescribeGroupResponse::getConflictsList));
         }
 
         public boolean broadcasting() {
@@ -167,7 +172,8 @@ public record DescribeGroup(String name) implements Query.Admin<DescribeGroup.Re
         public DescribeGroupResponse merged() {
             return DescribeGroupResponse.newBuilder()
                     .addAllFailing(all(DescribeGroupResponse::getFailingList))
-                    .addAllFailures(failures().stream().map(Failure::counted).toList())
+                    .addAllFailures(
+                            failures().stream().map(FailureCountRow::counted).toList())
                     .addAllRefusedFilters(all(DescribeGroupResponse::getRefusedFiltersList))
                     .addAllAbsentFilters(all(DescribeGroupResponse::getAbsentFiltersList))
                     .putAllInFlightByClient(inFlightByClient())
@@ -182,7 +188,7 @@ public record DescribeGroup(String name) implements Query.Admin<DescribeGroup.Re
         }
 
         private <T> List<T> all(Function<DescribeGroupResponse, List<T>> items) {
-            return EachBrokerGroup.rows(parts, items, (item, where) -> item);
+            return BrokerGroupFanOut.rows(parts, items, (item, where) -> item);
         }
 
         @Override
@@ -192,7 +198,8 @@ public record DescribeGroup(String name) implements Query.Admin<DescribeGroup.Re
 
         @Override
         public ObjectNode json() {
-            ObjectNode body = Json.object().put("name", name).put("brokerGroup", EachBrokerGroup.names(parts));
+            ObjectNode body =
+                    JsonDocuments.object().put("name", name).put("brokerGroup", BrokerGroupFanOut.names(parts));
             body.set("queues", PROGRESS.array(queues()));
             body.put("lag", lag());
             body.set("failing", FAILING.array(failing()));
@@ -201,11 +208,12 @@ public record DescribeGroup(String name) implements Query.Admin<DescribeGroup.Re
             body.set("refusedFilters", REFUSED.array(all(DescribeGroupResponse::getRefusedFiltersList)));
             body.set(
                     "absentFilters",
-                    ABSENT.array(
-                            EachBrokerGroup.rows(parts, DescribeGroupResponse::getAbsentFiltersList, Absent::new)));
+                    ABSENT.array(BrokerGroupFanOut.rows(
+                            parts, DescribeGroupResponse::getAbsentFiltersList, OfflineFilterRow::new)));
             body.set("conflicts", CONFLICTS.array(conflicts()));
             body.put("broadcasting", broadcasting());
-            parts.forEach(part -> GroupSettings.FIELDS.into(body, part.answer().getSettings()));
+            parts.forEach(
+                    part -> GroupSettingsFormat.FIELDS.into(body, part.answer().getSettings()));
             clientIds().forEach(body.putArray("clients")::add);
             inFlightByClient().forEach(body.putObject("inFlightByClient")::put);
             return body;

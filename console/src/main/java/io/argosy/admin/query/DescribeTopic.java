@@ -2,15 +2,15 @@ package io.argosy.admin.query;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.argosy.admin.AdminClient;
-import io.argosy.admin.EachBrokerGroup;
-import io.argosy.admin.format.Fields;
-import io.argosy.admin.format.Look;
+import io.argosy.admin.BrokerGroupFanOut;
+import io.argosy.admin.format.ColumnLayout;
+import io.argosy.admin.format.OutputFields;
 import io.argosy.proto.v1.DescribeTopicResponse;
 import io.argosy.proto.v1.QueueInfo;
 import java.util.List;
 
 /** Describes the settings and queues of a topic in all broker groups that host it. */
-public record DescribeTopic(String name) implements Query.Admin<DescribeTopic.Result> {
+public record DescribeTopic(String name) implements ClusterQuery.Admin<DescribeTopic.Result> {
 
     /**
      * The offset range of one queue.
@@ -19,15 +19,15 @@ public record DescribeTopic(String name) implements Query.Admin<DescribeTopic.Re
      */
     public record Queue(QueueInfo info, String brokerGroup, boolean oneOfMany) {}
 
-    public static final Fields<Queue> QUEUES = new Fields<Queue>()
+    public static final OutputFields<Queue> QUEUES = new OutputFields<Queue>()
             .both("QUEUE", "queueId", queue -> queue.info.getQueueId())
-            .both("MIN OFFSET", "minOffset", queue -> queue.info.getMinOffset(), Look.PLAIN.leftOut(1))
+            .both("MIN OFFSET", "minOffset", queue -> queue.info.getMinOffset(), ColumnLayout.PLAIN.leftOut(1))
             .both("MAX OFFSET", "maxOffset", queue -> queue.info.getMaxOffset())
             .both("MESSAGES", "messages", queue -> queue.info.getMaxOffset() - queue.info.getMinOffset())
             .json("brokerGroup", Queue::brokerGroup)
-            .column("BROKER GROUP", queue -> queue.oneOfMany ? queue.brokerGroup : "", Look.SPARSE);
+            .column("BROKER GROUP", queue -> queue.oneOfMany ? queue.brokerGroup : "", ColumnLayout.SPARSE);
 
-    public record Result(TopicPlaces topic, List<Queue> queues) implements Report {
+    public record Result(TopicByBrokerGroup topic, List<Queue> queues) implements QueryResult {
         @Override
         public String kind() {
             return "TopicDescription";
@@ -40,11 +40,11 @@ public record DescribeTopic(String name) implements Query.Admin<DescribeTopic.Re
     }
 
     @Override
-    public Result run(AdminClient admin, EachBrokerGroup each) {
+    public Result run(AdminClient admin, BrokerGroupFanOut each) {
         var parts = each.ask(admin, each.groups(admin), where -> admin.at(where).describeTopic(name, false));
         return new Result(
-                TopicPlaces.of(parts, DescribeTopicResponse::getTopic),
-                EachBrokerGroup.rows(
+                TopicByBrokerGroup.of(parts, DescribeTopicResponse::getTopic),
+                BrokerGroupFanOut.rows(
                         parts,
                         DescribeTopicResponse::getQueuesList,
                         (queue, group) -> new Queue(queue, group, parts.size() > 1)));

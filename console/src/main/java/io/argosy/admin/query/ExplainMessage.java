@@ -2,11 +2,11 @@ package io.argosy.admin.query;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.argosy.admin.AdminClient;
+import io.argosy.admin.BrokerGroupFanOut;
+import io.argosy.admin.BrokerGroupFanOut.GroupResult;
 import io.argosy.admin.CommandFailure;
-import io.argosy.admin.EachBrokerGroup;
-import io.argosy.admin.EachBrokerGroup.Part;
-import io.argosy.admin.format.Json;
-import io.argosy.admin.query.ShownMessage.Content;
+import io.argosy.admin.format.JsonDocuments;
+import io.argosy.admin.query.DisplayMessage.Content;
 import io.argosy.proto.v1.DescribeGroupRequest;
 import io.argosy.proto.v1.ExplainMessageRequest;
 import io.argosy.proto.v1.ExplainMessageResponse;
@@ -20,10 +20,10 @@ import java.util.List;
  *
  * @param group a consumer group, or empty for all
  */
-public record ExplainMessage(String id, String group) implements Query.Admin<ExplainMessage.Result> {
+public record ExplainMessage(String id, String group) implements ClusterQuery.Admin<ExplainMessage.Result> {
 
     /** The history of the message, from the broker group that stores it. */
-    public record Result(String brokerGroup, ExplainMessageResponse life) implements Report {
+    public record Result(String brokerGroup, ExplainMessageResponse life) implements QueryResult {
         /**
          * Returns whether the message belongs to a parked (long-open) transaction. False for a partial history, which
          * may lack the commit.
@@ -34,7 +34,7 @@ public record ExplainMessage(String id, String group) implements Query.Admin<Exp
                             .filter(event -> !event.getWhat().equals("SENT_AGAIN"))
                             .reduce((older, newer) -> newer)
                             .filter(last -> last.getWhat().equals("WAITS_FOR_COMMIT")
-                                    && LifeWords.isParked(Instant.ofEpochMilli(last.getMillis())))
+                                    && MessageTraceFormat.isParked(Instant.ofEpochMilli(last.getMillis())))
                             .isPresent();
         }
 
@@ -45,8 +45,8 @@ public record ExplainMessage(String id, String group) implements Query.Admin<Exp
 
         @Override
         public ObjectNode json() {
-            Message message = ShownMessage.parse(life.getMessage());
-            ObjectNode body = Json.object()
+            Message message = DisplayMessage.parse(life.getMessage());
+            ObjectNode body = JsonDocuments.object()
                     .put("messageId", message.getSystemProperties().getMessageId())
                     .put("brokerGroup", brokerGroup)
                     .put("whole", !life.getPartial());
@@ -54,21 +54,21 @@ public record ExplainMessage(String id, String group) implements Query.Admin<Exp
                 body.put("parked", true);
             }
             Content.FIELDS.into(body, Content.of(message, life.getLacks()));
-            body.set("events", LifeWords.EVENTS.array(life.getEventsList()));
-            body.set("groups", LifeWords.FATES.array(life.getFatesList()));
-            return body.set("outcomes", Outcome.FIELDS.array(Outcome.of(life)));
+            body.set("events", MessageTraceFormat.EVENTS.array(life.getEventsList()));
+            body.set("groups", MessageTraceFormat.FATES.array(life.getFatesList()));
+            return body.set("outcomes", MessageDeliveryOutcome.FIELDS.array(MessageDeliveryOutcome.of(life)));
         }
     }
 
     @Override
-    public Result run(AdminClient admin, EachBrokerGroup each) {
-        List<Part<ExplainMessageResponse>> parts = new ArrayList<>();
+    public Result run(AdminClient admin, BrokerGroupFanOut each) {
+        List<GroupResult<ExplainMessageResponse>> parts = new ArrayList<>();
         for (String wanted : MessageFinder.ids(id)) {
             if (parts.stream().allMatch(part -> part.answer().getMessage().isEmpty())) {
                 parts.addAll(explain(admin, each, wanted));
             }
         }
-        if (!group.isEmpty() && parts.stream().allMatch(part -> isSilent(part.answer()))) {
+        if (!group.isEmpty() && parts.stream().allMatch(part -> lacksGroup(part.answer()))) {
             requireGroup(admin);
         }
         boolean partial = parts.stream().anyMatch(part -> part.answer().getPartial());
@@ -79,7 +79,8 @@ public record ExplainMessage(String id, String group) implements Query.Admin<Exp
                 .orElseThrow(() -> MessageFinder.missing(id.strip(), !partial));
     }
 
-    private List<Part<ExplainMessageResponse>> explain(AdminClient admin, EachBrokerGroup each, String wanted) {
+    private List<GroupResult<ExplainMessageResponse>> explain(
+            AdminClient admin, BrokerGroupFanOut each, String wanted) {
         ExplainMessageRequest request = ExplainMessageRequest.newBuilder()
                 .setMessageId(wanted)
                 .setGroup(group)
@@ -90,7 +91,7 @@ public record ExplainMessage(String id, String group) implements Query.Admin<Exp
     /**
      * Returns whether the history does not mention the consumer group. A deleted group may still appear in the events.
      */
-    private boolean isSilent(ExplainMessageResponse answer) {
+    private boolean lacksGroup(ExplainMessageResponse answer) {
         return answer.getFatesCount() == 0
                 && answer.getEventsList().stream()
                         .noneMatch(event -> event.getGroup().equals(group));
@@ -102,6 +103,6 @@ public record ExplainMessage(String id, String group) implements Query.Admin<Exp
                 DescribeGroupRequest.newBuilder().setName(group).build();
         CommandFailure.unless(
                 CommandFailure::isUnreachable,
-                () -> new EachBrokerGroup(said -> {}).ask(admin, stub -> stub.describeGroup(request)));
+                () -> new BrokerGroupFanOut(said -> {}).ask(admin, stub -> stub.describeGroup(request)));
     }
 }

@@ -2,9 +2,9 @@ package io.argosy.admin.query;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.argosy.admin.AdminClient;
+import io.argosy.admin.BrokerGroupFanOut;
 import io.argosy.admin.CommandFailure;
-import io.argosy.admin.EachBrokerGroup;
-import io.argosy.admin.format.PastTime;
+import io.argosy.admin.format.TimeArgumentParser;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.proto.v1.FindMessagesRequest;
 import java.time.Instant;
@@ -15,22 +15,23 @@ import java.util.Optional;
  * Searches the messages of one topic, or all topics for a key.
  *
  * @param filter the request without its time range
- * @param from a time as {@link PastTime} parses it, or empty
+ * @param from a time as {@link TimeArgumentParser} parses it, or empty
  * @param to the exclusive end of the time range, or empty
  */
 public record FindMessages(FindMessagesRequest filter, String from, String to, int limit)
-        implements Query.Admin<FindMessages.Result> {
+        implements ClusterQuery.Admin<FindMessages.Result> {
 
     /**
      * The messages that the search found.
      *
      * @param states the state of each message in its consumer groups; present only for a search of all topics
      */
-    public record Result(MessageFinder.Result found, Optional<List<Whereabouts>> states) implements Report {
-        public Listing<?> listing() {
+    public record Result(MessageFinder.Result found, Optional<List<MessageWithOutcomes>> states)
+            implements QueryResult {
+        public ListResult<?> listing() {
             return states.isPresent()
-                    ? new Listing<>("Message", states.get(), Whereabouts.FIELDS)
-                    : new Listing<>("Message", found.messages(), ShownMessage.FIELDS);
+                    ? new ListResult<>("Message", states.get(), MessageWithOutcomes.FIELDS)
+                    : new ListResult<>("Message", found.messages(), DisplayMessage.FIELDS);
         }
 
         /** The number of messages whose state could not be determined in time. */
@@ -68,17 +69,17 @@ public record FindMessages(FindMessagesRequest filter, String from, String to, i
     }
 
     @Override
-    public Result run(AdminClient admin, EachBrokerGroup each) {
+    public Result run(AdminClient admin, BrokerGroupFanOut each) {
         FindMessagesRequest request = request();
         List<Group> groups = admin.groups();
         MessageFinder.Result found = new MessageFinder(admin, each).find(groups, request, limit);
         Result result = new Result(
                 found,
                 filter.getTopic().isEmpty()
-                        ? Optional.of(Whereabouts.of(found.messages(), admin, groups, admin.timeout()))
+                        ? Optional.of(MessageWithOutcomes.of(found.messages(), admin, groups, admin.timeout()))
                         : Optional.empty());
         if (!found.whole() || result.unknown() > 0) {
-            each.endPartial();
+            each.markPartial();
         }
         return result;
     }
@@ -88,9 +89,9 @@ public record FindMessages(FindMessagesRequest filter, String from, String to, i
         if (text.isEmpty()) {
             return 0;
         }
-        return PastTime.of(text)
+        return TimeArgumentParser.of(text)
                 .map(Instant::toEpochMilli)
-                .orElseThrow(() ->
-                        CommandFailure.usage(option + " '" + text + "' is not a valid time; use " + PastTime.EXAMPLES));
+                .orElseThrow(() -> CommandFailure.usage(
+                        option + " '" + text + "' is not a valid time; use " + TimeArgumentParser.EXAMPLES));
     }
 }

@@ -1,11 +1,11 @@
 package io.argosy.admin.query;
 
 import io.argosy.admin.AdminClient;
-import io.argosy.admin.EachBrokerGroup;
+import io.argosy.admin.BrokerGroupFanOut;
+import io.argosy.admin.format.ColumnLayout;
 import io.argosy.admin.format.Durations;
-import io.argosy.admin.format.Fields;
-import io.argosy.admin.format.Look;
-import io.argosy.admin.health.GroupFacts;
+import io.argosy.admin.format.OutputFields;
+import io.argosy.admin.health.GroupMeasurements;
 import io.argosy.proto.v1.ClientEnd;
 import io.argosy.proto.v1.ClientInfo;
 import io.argosy.proto.v2.ClientType;
@@ -25,7 +25,7 @@ import java.util.function.Function;
  *
  * @param group a consumer group, or empty for all clients
  */
-public record ListClients(String group) implements Query.Admin<Listing<ListClients.Row>> {
+public record ListClients(String group) implements ClusterQuery.Admin<ListResult<ListClients.Row>> {
 
     /**
      * One client in one broker group.
@@ -33,7 +33,7 @@ public record ListClients(String group) implements Query.Admin<Listing<ListClien
      * @param now when the response was received
      */
     public record Row(ClientInfo client, String brokerGroup, Instant now) {
-        public boolean isHere() {
+        public boolean isConnected() {
             return client.getEnd() == ClientEnd.CLIENT_END_NONE;
         }
 
@@ -43,10 +43,10 @@ public record ListClients(String group) implements Query.Admin<Listing<ListClien
 
         /** Returns the value only if the client has disconnected. */
         public <V> Optional<V> left(Function<ClientInfo, V> value) {
-            return isHere() ? Optional.empty() : Optional.of(value.apply(client));
+            return isConnected() ? Optional.empty() : Optional.of(value.apply(client));
         }
 
-        boolean saidGoodbye() {
+        boolean closedNormally() {
             return client.getEnd() == ClientEnd.CLIENT_END_GOODBYE;
         }
 
@@ -57,45 +57,48 @@ public record ListClients(String group) implements Query.Admin<Listing<ListClien
         }
     }
 
-    public static final Fields<Row> FIELDS = new Fields<Row>()
+    public static final OutputFields<Row> FIELDS = new OutputFields<Row>()
             .both("CLIENT", "name", row -> row.client.getClientId())
             .json("brokerGroup", Row::brokerGroup)
             .json("type", row -> type(row.client))
-            .said("group", row -> row.client.getGroup())
-            .said("user", row -> row.client.getUser())
-            .said("namespace", row -> row.client.getNamespace())
+            .jsonIfSet("group", row -> row.client.getGroup())
+            .jsonIfSet("user", row -> row.client.getUser())
+            .jsonIfSet("namespace", row -> row.client.getNamespace())
             .json("topics", row -> row.client.getTopicsList())
             .json("moreTopics", row -> row.client.getMoreTopics())
-            .column("DOES", row -> does(row.client), Look.PLAIN.broken())
+            .column("DOES", row -> does(row.client), ColumnLayout.PLAIN.wrapped())
             .json("language", row -> language(row.client))
             .json("clientVersion", row -> row.client.getVersion())
             .json("address", row -> row.client.getAddress())
             .json("replica", row -> row.client.getReplicaId())
             .json("lastHeard", row -> row.time(row.client.getSilentMillis()))
-            .json("connected", Row::isHere)
+            .json("connected", Row::isConnected)
             .json("takenPerSecond", Row::takenPerSecond)
-            .column("TAKEN/S", row -> row.takenPerSecond().filter(taken -> row.isHere()), Look.SPARSE.leftOut(5))
-            .column("LAST HEARD", row -> ago(row.client.getSilentMillis()), Look.PLAIN.leftOut(4))
+            .column(
+                    "TAKEN/S",
+                    row -> row.takenPerSecond().filter(taken -> row.isConnected()),
+                    ColumnLayout.SPARSE.leftOut(5))
+            .column("LAST HEARD", row -> ago(row.client.getSilentMillis()), ColumnLayout.PLAIN.leftOut(4))
             .json("leftAt", row -> row.left(client -> row.time(client.getLeftMillis())))
-            .json("left", row -> row.left(client -> row.saidGoodbye() ? "goodbye" : "silence"))
+            .json("left", row -> row.left(client -> row.closedNormally() ? "goodbye" : "silence"))
             .column(
                     "LEFT",
                     row -> row.left(client ->
-                            ago(client.getLeftMillis()) + (row.saidGoodbye() ? ", closed normally" : ", timed out")),
-                    Look.SPARSE.broken())
+                            ago(client.getLeftMillis()) + (row.closedNormally() ? ", closed normally" : ", timed out")),
+                    ColumnLayout.SPARSE.wrapped())
             .column(
                     "REPLICA",
                     row -> row.brokerGroup + "/" + (row.client.getReplicaId() == 0 ? "?" : row.client.getReplicaId()),
-                    Look.PLAIN.leftOut(3))
+                    ColumnLayout.PLAIN.leftOut(3))
             .column(
                     "PROGRAM",
                     row -> (language(row.client) + " " + row.client.getVersion()).strip(),
-                    Look.PLAIN.leftOut(2))
-            .column("ADDRESS", row -> row.client.getAddress(), Look.PLAIN.leftOut(1));
+                    ColumnLayout.PLAIN.leftOut(2))
+            .column("ADDRESS", row -> row.client.getAddress(), ColumnLayout.PLAIN.leftOut(1));
 
     /** Orders connected clients first, then disconnected clients, most recent first. */
     private static final Comparator<Row> ORDER = Comparator.<Row>comparingLong(
-                    row -> row.isHere() ? -1 : row.client.getLeftMillis())
+                    row -> row.isConnected() ? -1 : row.client.getLeftMillis())
             .thenComparing(row -> row.client.getClientId());
 
     private static String ago(long millis) {
@@ -136,23 +139,26 @@ public record ListClients(String group) implements Query.Admin<Listing<ListClien
     }
 
     @Override
-    public Listing<Row> run(AdminClient admin, EachBrokerGroup each) {
+    public ListResult<Row> run(AdminClient admin, BrokerGroupFanOut each) {
         List<Row> rows = each.list(
                 admin,
                 where -> admin.at(where).clients(group),
                 (client, where) -> new Row(client, where, Instant.now()));
         rows.removeIf(row -> !isNamed(row.client));
         rows.sort(ORDER);
-        return new Listing<>("Client", rows, FIELDS);
+        return new ListResult<>("Client", rows, FIELDS);
     }
 
     /** Returns each disconnected client once, although several broker groups may report it. */
-    public static List<GroupFacts.Left> disconnected(List<Row> rows) {
-        Map<String, GroupFacts.Left> left = new LinkedHashMap<>();
+    public static List<GroupMeasurements.DisconnectedConsumer> disconnected(List<Row> rows) {
+        Map<String, GroupMeasurements.DisconnectedConsumer> left = new LinkedHashMap<>();
         for (Row row : rows) {
-            if (!row.isHere()) {
+            if (!row.isConnected()) {
                 String id = row.client.getClientId();
-                left.putIfAbsent(id, new GroupFacts.Left(id, row.time(row.client.getLeftMillis()), !row.saidGoodbye()));
+                left.putIfAbsent(
+                        id,
+                        new GroupMeasurements.DisconnectedConsumer(
+                                id, row.time(row.client.getLeftMillis()), !row.closedNormally()));
             }
         }
         return List.copyOf(left.values());

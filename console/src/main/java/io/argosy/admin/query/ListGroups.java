@@ -1,14 +1,14 @@
 package io.argosy.admin.query;
 
 import io.argosy.admin.AdminClient;
-import io.argosy.admin.EachBrokerGroup;
-import io.argosy.admin.format.ClockTimes;
+import io.argosy.admin.BrokerGroupFanOut;
+import io.argosy.admin.format.ColumnLayout;
 import io.argosy.admin.format.Durations;
-import io.argosy.admin.format.Fields;
-import io.argosy.admin.format.Look;
-import io.argosy.admin.health.GroupRow;
-import io.argosy.admin.health.GroupRow.InTopic;
-import io.argosy.admin.health.GroupRow.Rate;
+import io.argosy.admin.format.LocalTimeFormat;
+import io.argosy.admin.format.OutputFields;
+import io.argosy.admin.health.GroupStatsSample;
+import io.argosy.admin.health.GroupStatsSample.Rate;
+import io.argosy.admin.health.GroupStatsSample.TopicLag;
 import io.argosy.proto.v1.GroupFigures;
 import io.argosy.proto.v1.PausedGroup;
 import java.time.Instant;
@@ -17,58 +17,58 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /** Lists the consumer groups, with one row for each broker group that has a consumer group. */
-public record ListGroups() implements Query.Admin<Listing<GroupRow>> {
+public record ListGroups() implements ClusterQuery.Admin<ListResult<GroupStatsSample>> {
 
-    private static final Fields<InTopic> IN_TOPIC = new Fields<InTopic>()
+    private static final OutputFields<TopicLag> IN_TOPIC = new OutputFields<TopicLag>()
             .json("topic", topic -> topic.figures().getTopic())
             .json("lag", topic -> topic.figures().getLag())
-            .json("lagSeconds", InTopic::seconds)
+            .json("lagSeconds", TopicLag::seconds)
             .json("inFlight", topic -> topic.figures().getInFlight())
             .json("subscribed", topic -> topic.figures().getSubscribed())
             .json("done", topic -> newer(topic, topic.figures().getDone()))
             .json("deletedUnread", topic -> newer(topic, topic.figures().getDeletedUnread()))
             .json("failing", topic -> newer(topic, topic.figures().getFailing()))
             .json("absentFilters", topic -> newer(topic, topic.figures().getAbsentFilters()))
-            .json("allFailSince", InTopic::allFailSince)
+            .json("allFailSince", TopicLag::allFailSince)
             .json(
                     "allFailRefused",
                     topic -> topic.allFailSince().map(any -> topic.figures().getAllFailRefused()));
 
-    public static final Fields<GroupRow> FIELDS = new Fields<GroupRow>()
-            .both("GROUP", "name", GroupRow::name)
+    public static final OutputFields<GroupStatsSample> FIELDS = new OutputFields<GroupStatsSample>()
+            .both("GROUP", "name", GroupStatsSample::name)
             .both(
                     "BROKER GROUP",
                     "brokerGroup",
-                    GroupRow::brokerGroup,
-                    Look.PLAIN.at(10).leftOut(1))
-            .both("LAG", "lag", row -> figure(row, GroupFigures::getLag), Look.SPARSE)
+                    GroupStatsSample::brokerGroup,
+                    ColumnLayout.PLAIN.at(10).leftOut(1))
+            .both("LAG", "lag", row -> figure(row, GroupFigures::getLag), ColumnLayout.SPARSE)
             .json("lagSeconds", row -> figure(row, any -> row.total().seconds()))
-            .column("LAG TIME", row -> row.age().map(Durations::about), Look.SPARSE)
+            .column("LAG TIME", row -> row.age().map(Durations::about), ColumnLayout.SPARSE)
             .json("lateAt", ListGroups::lateAt)
             .column(
                     "LATE AT",
                     row -> lateAt(row)
-                            .map(at -> at.toEpochMilli() == row.group().atMillis() ? "now" : ClockTimes.shown(at)),
-                    Look.SPARSE.leftOut(10))
+                            .map(at -> at.toEpochMilli() == row.group().atMillis() ? "now" : LocalTimeFormat.shown(at)),
+                    ColumnLayout.SPARSE.leftOut(10))
             .json("inFlight", row -> figure(row, GroupFigures::getInFlight))
             // Messages delivered to consumers that have since left are waiting for redelivery.
             .column(
                     "IN FLIGHT",
                     row -> figure(row, known -> known.getClients() == 0 ? 0 : known.getInFlight()),
-                    Look.SPARSE.leftOut(4))
+                    ColumnLayout.SPARSE.leftOut(4))
             .json("done", row -> figure(row, GroupFigures::getDone))
             .json("deletedUnread", row -> figure(row, GroupFigures::getDeletedUnread))
-            .both("CLIENTS", "clients", row -> figure(row, GroupFigures::getClients), Look.SPARSE.leftOut(6))
+            .both("CLIENTS", "clients", row -> figure(row, GroupFigures::getClients), ColumnLayout.SPARSE.leftOut(6))
             .both(
                     "DEAD LETTERS",
                     "deadLetters",
                     row -> figure(row, GroupFigures::getDeadLetters),
-                    Look.SPARSE.leftOut(5))
+                    ColumnLayout.SPARSE.leftOut(5))
             .both(
                     "TOPICS",
                     "topics",
                     row -> figure(row, GroupFigures::getTopicsList),
-                    Look.SPARSE.leftOut(2).broken())
+                    ColumnLayout.SPARSE.leftOut(2).wrapped())
             .json("byTopic", row -> figure(row, any -> IN_TOPIC.array(row.byTopic())))
             .json(
                     "refusedFilters",
@@ -78,46 +78,48 @@ public record ListGroups() implements Query.Admin<Listing<GroupRow>> {
                     "TAKEN/S",
                     "takenPerSecond",
                     row -> row.rate().map(Rate::taken),
-                    Look.SPARSE.at(4).leftOut(8))
+                    ColumnLayout.SPARSE.at(4).leftOut(8))
             .both(
                     "ARRIVING/S",
                     "arrivingPerSecond",
                     row -> row.rate().map(Rate::arriving),
-                    Look.SPARSE.at(5).leftOut(7))
+                    ColumnLayout.SPARSE.at(5).leftOut(7))
             .column(
                     "ALL FAIL SINCE",
                     row -> row.byTopic().stream()
                             .flatMap(topic -> topic.allFailSince().stream())
                             .min(Comparator.naturalOrder())
-                            .map(ClockTimes::shown),
-                    Look.SPARSE.leftOut(9))
+                            .map(LocalTimeFormat::shown),
+                    ColumnLayout.SPARSE.leftOut(9))
             .both(
                     "PAUSED UNTIL",
                     "pausedUntil",
                     row -> row.group().pause().map(pause -> Instant.ofEpochMilli(pause.getUntilMillis())),
-                    Look.SPARSE)
+                    ColumnLayout.SPARSE)
             .both(
                     "REASON",
                     "pauseReason",
                     row -> row.group().pause().map(PausedGroup::getReason),
-                    Look.SPARSE.leftOut(3).broken());
+                    ColumnLayout.SPARSE.leftOut(3).wrapped());
 
     @Override
-    public Listing<GroupRow> run(AdminClient admin, EachBrokerGroup each) {
-        return new Listing<>(
-                "ConsumerGroup", each.list(admin, where -> admin.at(where).groups("", true), GroupRow::new), FIELDS);
+    public ListResult<GroupStatsSample> run(AdminClient admin, BrokerGroupFanOut each) {
+        return new ListResult<>(
+                "ConsumerGroup",
+                each.list(admin, where -> admin.at(where).groups("", true), GroupStatsSample::new),
+                FIELDS);
     }
 
-    private static <V> Optional<V> figure(GroupRow row, Function<GroupFigures, V> figure) {
+    private static <V> Optional<V> figure(GroupStatsSample row, Function<GroupFigures, V> figure) {
         return row.group().figures().map(figure);
     }
 
     /** Returns a per-topic value, or empty for older brokers, which do not report it. */
-    private static Optional<Long> newer(InTopic topic, long figure) {
+    private static Optional<Long> newer(TopicLag topic, long figure) {
         return topic.figures().hasDone() ? Optional.of(figure) : Optional.empty();
     }
 
-    private static Optional<Instant> lateAt(GroupRow row) {
+    private static Optional<Instant> lateAt(GroupStatsSample row) {
         return row.rate()
                 .flatMap(Rate::lateIn)
                 .map(Instant.ofEpochMilli(row.group().atMillis())::plus);

@@ -1,10 +1,10 @@
 package io.argosy.admin.query;
 
 import io.argosy.admin.AdminClient;
-import io.argosy.admin.EachBrokerGroup;
+import io.argosy.admin.BrokerGroupFanOut;
+import io.argosy.admin.format.ColumnLayout;
 import io.argosy.admin.format.Durations;
-import io.argosy.admin.format.Fields;
-import io.argosy.admin.format.Look;
+import io.argosy.admin.format.OutputFields;
 import io.argosy.client.internal.admin.BrokerGroupAdmin.ListedTopic;
 import io.argosy.proto.v1.TopicFigures;
 import io.argosy.proto.v1.TopicInfo;
@@ -14,7 +14,7 @@ import java.util.Optional;
 import java.util.function.ToLongFunction;
 
 /** Lists the topics, with one row for each broker group that hosts a topic. */
-public record ListTopics() implements Query.Admin<Listing<ListTopics.Row>> {
+public record ListTopics() implements ClusterQuery.Admin<ListResult<ListTopics.Row>> {
 
     public record Row(ListedTopic topic, String brokerGroup) {
 
@@ -47,35 +47,40 @@ public record ListTopics() implements Query.Admin<Listing<ListTopics.Row>> {
         }
     }
 
-    public static final Fields<Row> FIELDS = new Fields<Row>()
+    public static final OutputFields<Row> FIELDS = new OutputFields<Row>()
             .both("TOPIC", "name", row -> row.topic.name())
-            .both("BROKER GROUP", "brokerGroup", Row::brokerGroup, Look.PLAIN.leftOut(2))
+            .both("BROKER GROUP", "brokerGroup", Row::brokerGroup, ColumnLayout.PLAIN.leftOut(2))
             .json("topicId", row -> row.topic.settings().getTopicId())
-            .both("QUEUES", "queues", row -> row.topic.settings().getQueueCount(), Look.PLAIN.leftOut(6))
+            .both("QUEUES", "queues", row -> row.topic.settings().getQueueCount(), ColumnLayout.PLAIN.leftOut(6))
             .json("retentionMillis", row -> row.topic.settings().getRetentionMillis())
             .column(
                     "RETENTION",
                     row -> Durations.format(row.topic.settings().getRetentionMillis()),
-                    Look.PLAIN.leftOut(3))
+                    ColumnLayout.PLAIN.leftOut(3))
             .json("oldRetentionMillis", row -> row.ifShortened(TopicInfo::getOldRetentionMillis))
             .both(
                     "RETENTION FROM",
                     "retentionFrom",
                     row -> row.ifShortened(TopicInfo::getOldRetentionUntilMillis)
-                            .map(Deleted::time),
-                    Look.SPARSE.leftOut(1))
-            .both("WHEN FULL", "whenFull", Row::whenFull, Look.PLAIN.leftOut(1))
+                            .map(DeletedResource::time),
+                    ColumnLayout.SPARSE.leftOut(1))
+            .both("WHEN FULL", "whenFull", Row::whenFull, ColumnLayout.PLAIN.leftOut(1))
             .both("TYPE", "type", Row::type)
-            .both("PERMISSION", "permission", Row::permission, Look.PLAIN.leftOut(4))
-            .both("MESSAGES", "messages", row -> row.topic.figures().map(TopicFigures::getMessages), Look.SPARSE.at(1))
+            .both("PERMISSION", "permission", Row::permission, ColumnLayout.PLAIN.leftOut(4))
+            .both(
+                    "MESSAGES",
+                    "messages",
+                    row -> row.topic.figures().map(TopicFigures::getMessages),
+                    ColumnLayout.SPARSE.at(1))
             .both(
                     "WRITTEN",
                     "written",
                     row -> row.topic.figures().map(TopicFigures::getWritten),
-                    Look.SPARSE.at(2).leftOut(5));
+                    ColumnLayout.SPARSE.at(2).leftOut(5));
 
     @Override
-    public Listing<Row> run(AdminClient admin, EachBrokerGroup each) {
-        return new Listing<>("Topic", each.list(admin, where -> admin.at(where).topics("", true), Row::new), FIELDS);
+    public ListResult<Row> run(AdminClient admin, BrokerGroupFanOut each) {
+        return new ListResult<>(
+                "Topic", each.list(admin, where -> admin.at(where).topics("", true), Row::new), FIELDS);
     }
 }

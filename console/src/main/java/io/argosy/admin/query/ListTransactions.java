@@ -1,10 +1,10 @@
 package io.argosy.admin.query;
 
 import io.argosy.admin.AdminClient;
-import io.argosy.admin.EachBrokerGroup;
+import io.argosy.admin.BrokerGroupFanOut;
+import io.argosy.admin.format.ColumnLayout;
 import io.argosy.admin.format.Durations;
-import io.argosy.admin.format.Fields;
-import io.argosy.admin.format.Look;
+import io.argosy.admin.format.OutputFields;
 import io.argosy.proto.v1.ListTransactionsRequest;
 import io.argosy.proto.v1.ListTransactionsResponse;
 import io.argosy.proto.v1.TransactionInfo;
@@ -13,7 +13,8 @@ import java.util.List;
 import java.util.Optional;
 
 /** Lists up to {@code count} open transactions of each broker group, oldest first. */
-public record ListTransactions(boolean parked, int count) implements Query.Admin<Listing<ListTransactions.Row>> {
+public record ListTransactions(boolean parked, int count)
+        implements ClusterQuery.Admin<ListResult<ListTransactions.Row>> {
 
     public record Row(TransactionInfo open, String brokerGroup) {
         <V> Optional<V> ofLeader(V value) {
@@ -21,17 +22,17 @@ public record ListTransactions(boolean parked, int count) implements Query.Admin
         }
     }
 
-    private static final Look UNKNOWN = Look.PLAIN.orElse("?");
+    private static final ColumnLayout UNKNOWN = ColumnLayout.PLAIN.orElse("?");
 
-    private static final Fields<Row> FIELDS = new Fields<Row>()
-            .both("TRANSACTION", "transactionId", row -> row.open.getTransactionId(), Look.HANDLE.at(4))
-            .both("TOPIC", "topic", row -> row.open.getTopic(), Look.PLAIN.at(2))
+    private static final OutputFields<Row> FIELDS = new OutputFields<Row>()
+            .both("TRANSACTION", "transactionId", row -> row.open.getTransactionId(), ColumnLayout.HANDLE.at(4))
+            .both("TOPIC", "topic", row -> row.open.getTopic(), ColumnLayout.PLAIN.at(2))
             .json("brokerGroup", Row::brokerGroup)
             .both(
                     "MESSAGE ID",
                     "messageId",
                     row -> row.open.getMessageId(),
-                    Look.PLAIN.at(3).leftOut(1))
+                    ColumnLayout.PLAIN.at(3).leftOut(1))
             .json("keys", row -> row.open.getKeysList())
             .json("ageMillis", row -> row.open.getAgeMillis())
             .column("AGE", row -> seconds(row.open.getAgeMillis() / 1000))
@@ -39,7 +40,7 @@ public record ListTransactions(boolean parked, int count) implements Query.Admin
             .both("ASKED", "checks", row -> row.ofLeader(row.open.getChecks()), UNKNOWN.leftOut(2))
             .json("nextCheckMillis", row -> row.ofLeader(row.open.getNextCheckMillis()))
             .column("NEXT", row -> row.ofLeader(next(row.open.getNextCheckMillis())), UNKNOWN.leftOut(3))
-            .column("KEYS", row -> String.join(" ", row.open.getKeysList()), Look.SPARSE);
+            .column("KEYS", row -> String.join(" ", row.open.getKeysList()), ColumnLayout.SPARSE);
 
     private static String next(long millis) {
         if (millis == 1) {
@@ -53,15 +54,15 @@ public record ListTransactions(boolean parked, int count) implements Query.Admin
     }
 
     @Override
-    public Listing<Row> run(AdminClient admin, EachBrokerGroup each) {
+    public ListResult<Row> run(AdminClient admin, BrokerGroupFanOut each) {
         ListTransactionsRequest request = ListTransactionsRequest.newBuilder()
                 .setParked(parked)
                 .setLimit(count)
                 .build();
-        List<Row> rows = EachBrokerGroup.rows(
+        List<Row> rows = BrokerGroupFanOut.rows(
                 each.ask(admin, stub -> stub.listTransactions(request)),
                 ListTransactionsResponse::getTransactionsList,
                 Row::new);
-        return new Listing<>("Transaction", rows, FIELDS);
+        return new ListResult<>("Transaction", rows, FIELDS);
     }
 }

@@ -1,9 +1,9 @@
 package io.argosy.admin.query;
 
 import io.argosy.admin.AdminClient;
+import io.argosy.admin.BrokerGroupFanOut;
+import io.argosy.admin.BrokerGroupFanOut.GroupResult;
 import io.argosy.admin.CommandFailure;
-import io.argosy.admin.EachBrokerGroup;
-import io.argosy.admin.EachBrokerGroup.Part;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.proto.v1.FindMessagesRequest;
 import io.argosy.proto.v1.FindMessagesResponse;
@@ -28,7 +28,7 @@ public final class MessageFinder {
      * @param whole whether the search finished before the timeout
      * @param readBytes the number of log bytes scanned
      */
-    public record Result(List<ShownMessage> messages, boolean whole, long readBytes) {
+    public record Result(List<DisplayMessage> messages, boolean whole, long readBytes) {
 
         public Result {
             messages = List.copyOf(messages);
@@ -45,9 +45,9 @@ public final class MessageFinder {
     private static final int COPIES_AT_ONCE = 100;
 
     private final AdminClient admin;
-    private final EachBrokerGroup each;
+    private final BrokerGroupFanOut each;
 
-    public MessageFinder(AdminClient admin, EachBrokerGroup each) {
+    public MessageFinder(AdminClient admin, BrokerGroupFanOut each) {
         this.admin = admin;
         this.each = each;
     }
@@ -82,22 +82,22 @@ public final class MessageFinder {
             reason = "no message with the ID " + id
                     + " was found before the search timed out; use a longer timeout, such as --timeout 5m";
         }
-        return CommandFailure.refused(reason);
+        return CommandFailure.rejected(reason);
     }
 
     /** Returns up to {@code limit} matching messages, sorted by store time. */
     public Result find(List<Group> groups, FindMessagesRequest request, int limit) {
         long endNanos = System.nanoTime() + admin.timeout().toNanos();
-        List<ShownMessage> messages = new ArrayList<>();
+        List<DisplayMessage> messages = new ArrayList<>();
         boolean whole = true;
         long readBytes = 0;
 
-        for (Part<Result> part : each.ask(admin, groups, group -> find(group, request, limit, endNanos))) {
+        for (GroupResult<Result> part : each.ask(admin, groups, group -> find(group, request, limit, endNanos))) {
             messages.addAll(part.answer().messages);
             whole &= part.answer().whole;
             readBytes += part.answer().readBytes;
         }
-        Comparator<ShownMessage> byTime = Comparator.comparing(ShownMessage::storedAt);
+        Comparator<DisplayMessage> byTime = Comparator.comparing(DisplayMessage::storedAt);
         messages.sort(request.getNewestFirst() ? byTime.reversed() : byTime);
         return new Result(messages.subList(0, Math.min(limit, messages.size())), whole, readBytes);
     }
@@ -110,10 +110,10 @@ public final class MessageFinder {
      * Removes the dead-letter and redriven copies of each message, keeping the earliest copy in its original topic if
      * that is retained.
      */
-    static List<ShownMessage> originals(List<ShownMessage> messages) {
-        Comparator<ShownMessage> best =
-                Comparator.comparing(ShownMessage::isLetter).thenComparing(ShownMessage::storedAt);
-        Map<List<String>, ShownMessage> originals = new LinkedHashMap<>();
+    static List<DisplayMessage> originals(List<DisplayMessage> messages) {
+        Comparator<DisplayMessage> best =
+                Comparator.comparing(DisplayMessage::isDeadLetter).thenComparing(DisplayMessage::storedAt);
+        Map<List<String>, DisplayMessage> originals = new LinkedHashMap<>();
         messages.forEach(message -> originals.merge(message.original(), message, BinaryOperator.minBy(best)));
         return new ArrayList<>(originals.values());
     }
@@ -132,7 +132,7 @@ public final class MessageFinder {
     }
 
     private Result find(Group group, FindMessagesRequest request, int limit, long endNanos) {
-        List<ShownMessage> messages = new ArrayList<>();
+        List<DisplayMessage> messages = new ArrayList<>();
         long readBytes = 0;
 
         String next = "";
@@ -143,7 +143,7 @@ public final class MessageFinder {
                     .build();
             FindMessagesResponse answer = ask(group, page);
             for (FoundMessage found : answer.getMessagesList()) {
-                messages.add(ShownMessage.of(found, group.name()));
+                messages.add(DisplayMessage.of(found, group.name()));
             }
             if (isInAllTopics(request)) {
                 messages = originals(messages);

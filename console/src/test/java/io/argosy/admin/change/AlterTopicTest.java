@@ -2,8 +2,8 @@ package io.argosy.admin.change;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.admin.EachBrokerGroup.Part;
-import io.argosy.admin.query.TopicPlaces;
+import io.argosy.admin.BrokerGroupFanOut.GroupResult;
+import io.argosy.admin.query.TopicByBrokerGroup;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.proto.v1.AlterTopicRequest;
 import io.argosy.proto.v1.TopicInfo;
@@ -13,8 +13,8 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class AlterTopicTest {
-    private static Part<TopicInfo> place(String group, int queues, long retentionMillis, long changedMillis) {
-        return new Part<>(
+    private static GroupResult<TopicInfo> place(String group, int queues, long retentionMillis, long changedMillis) {
+        return new GroupResult<>(
                 new Group(group, "", 1, Optional.of(1), List.of()),
                 TopicInfo.newBuilder()
                         .setQueueCount(queues)
@@ -25,7 +25,7 @@ class AlterTopicTest {
 
     @Test
     void aBrokerGroupThatMissedAChangeGetsItWithTheNextOne() {
-        TopicPlaces topic = new TopicPlaces(List.of(place("newest", 8, 1, 50), place("old", 2, 9, 40)));
+        TopicByBrokerGroup topic = new TopicByBrokerGroup(List.of(place("newest", 8, 1, 50), place("old", 2, 9, 40)));
         AlterTopicRequest change = AlterTopicRequest.newBuilder()
                 .setWhenFull(WhenFull.WHEN_FULL_REFUSE)
                 .setQueueCount(12)

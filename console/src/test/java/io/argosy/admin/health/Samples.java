@@ -27,7 +27,7 @@ public final class Samples {
     }
 
     /** A row without {@code done} has no figures. */
-    public static GroupRow groupRow(JsonNode row) {
+    public static GroupStatsSample groupRow(JsonNode row) {
         GroupFigures figures = GroupFigures.newBuilder()
                 .setLag(row.path("lag").asLong())
                 .setOldestUnreadMillis(oldest(row))
@@ -45,7 +45,7 @@ public final class Samples {
                         .setUntilMillis(millis(row, "pausedUntil"))
                         .setReason(row.path("pauseReason").asText())
                         .build());
-        return new GroupRow(
+        return new GroupStatsSample(
                 new ListedGroup(
                         row.path("name").asText(),
                         pause,

@@ -1,8 +1,8 @@
 package io.argosy.namesrv.registration;
 
 import com.google.protobuf.ByteString;
-import io.argosy.namesrv.route.Fence;
-import io.argosy.namesrv.route.Registered;
+import io.argosy.namesrv.route.GroupFencingToken;
+import io.argosy.namesrv.route.ReplicaRegistration;
 import io.argosy.namesrv.route.TopicChanges;
 import io.argosy.proto.v1.Delta;
 import io.argosy.proto.v1.FullState;
@@ -26,12 +26,12 @@ final class RegistrationDecoder {
 
     private RegistrationDecoder() {}
 
-    static Registered registered(FullState full) {
+    static ReplicaRegistration registered(FullState full) {
         if (full.getReplicaId() == 0) {
             throw new IllegalArgumentException("replica_id missing");
         }
         full.getReplicasList().forEach(RegistrationDecoder::check);
-        return new Registered(
+        return new ReplicaRegistration(
                 full.getReplicaId(),
                 fence(full.getFence()),
                 full.getReplicasList(),
@@ -53,11 +53,11 @@ final class RegistrationDecoder {
                 delta.getDeletedTopicsList());
     }
 
-    static Fence fence(GroupFence fence) {
+    static GroupFencingToken fence(GroupFence fence) {
         if (fence.getGroupName().isEmpty() || fence.getGroupName().length() > GROUP_CHARS_MAX) {
             throw new IllegalArgumentException("group_name must have 1 to " + GROUP_CHARS_MAX + " characters");
         }
-        return new Fence(
+        return new GroupFencingToken(
                 fence.getGroupName(),
                 uuid(fence.getGroupUuid()),
                 fence.getRecoveryEpoch(),

@@ -1,8 +1,8 @@
 package io.argosy.namesrv.registration;
 
-import io.argosy.namesrv.route.Registered;
+import io.argosy.namesrv.route.RegistrationResult;
+import io.argosy.namesrv.route.ReplicaRegistration;
 import io.argosy.namesrv.route.RouteTable;
-import io.argosy.namesrv.route.Verdict;
 import io.argosy.proto.v1.EncryptionInfo;
 import io.argosy.proto.v1.RegistrationAck;
 import io.argosy.proto.v1.RegistrationGrpc;
@@ -41,17 +41,18 @@ public final class RegistrationService extends RegistrationGrpc.RegistrationImpl
     public StreamObserver<RegistrationUpdate> register(StreamObserver<RegistrationAck> answers) {
         String principal =
                 Optional.ofNullable(PeerAuthenticator.PRINCIPAL.get()).orElse("unknown");
-        return new Stream(principal, table.open(), answers);
+        return new RegistrationStream(principal, table.open(), answers);
     }
 
-    private final class Stream implements StreamObserver<RegistrationUpdate> {
+    private final class RegistrationStream implements StreamObserver<RegistrationUpdate> {
 
         private final String principal;
-        private final RouteTable.Session session;
+        private final RouteTable.RegistrationSession session;
         private final StreamObserver<RegistrationAck> answers;
-        private String lastRefusal = "";
+        private String lastRejection = "";
 
-        Stream(String principal, RouteTable.Session session, StreamObserver<RegistrationAck> answers) {
+        RegistrationStream(
+                String principal, RouteTable.RegistrationSession session, StreamObserver<RegistrationAck> answers) {
             this.principal = principal;
             this.session = session;
             this.answers = answers;
@@ -81,11 +82,11 @@ public final class RegistrationService extends RegistrationGrpc.RegistrationImpl
             answers.onCompleted();
         }
 
-        private Verdict verdict(RegistrationUpdate update) {
+        private RegistrationResult verdict(RegistrationUpdate update) {
             long nowNanos = nanoClock.getAsLong();
             return switch (update.getUpdateCase()) {
                 case FULL -> {
-                    Registered state = RegistrationDecoder.registered(update.getFull());
+                    ReplicaRegistration state = RegistrationDecoder.registered(update.getFull());
                     yield update.getFull().getGone() ? session.gone(state) : session.full(state, nowNanos);
                 }
                 case DELTA ->
@@ -102,12 +103,12 @@ public final class RegistrationService extends RegistrationGrpc.RegistrationImpl
             };
         }
 
-        private RegistrationAck answer(Verdict verdict) {
+        private RegistrationAck answer(RegistrationResult verdict) {
             RegistrationAck.Builder ack = RegistrationAck.newBuilder();
-            if (verdict instanceof Verdict.Refused refused) {
+            if (verdict instanceof RegistrationResult.Rejected refused) {
                 // A rejection repeats with every heartbeat, so each reason is logged only once.
-                if (!refused.reason().equals(lastRefusal)) {
-                    lastRefusal = refused.reason();
+                if (!refused.reason().equals(lastRejection)) {
+                    lastRejection = refused.reason();
                     if (refused.notYet()) {
                         log.info("registration waits from={} reason={}", principal, refused.reason());
                     } else {
@@ -118,9 +119,9 @@ public final class RegistrationService extends RegistrationGrpc.RegistrationImpl
                         .setNotYet(refused.notYet())
                         .build();
             }
-            lastRefusal = "";
+            lastRejection = "";
             return ack.setOk(true)
-                    .setSendFull(verdict instanceof Verdict.SendFull)
+                    .setSendFull(verdict instanceof RegistrationResult.FullStateRequired)
                     .setEncryption(encryption.get())
                     .build();
         }

@@ -9,7 +9,7 @@ import io.argosy.proto.v1.GroupRoutes;
 import io.argosy.proto.v1.KnownTopics;
 import io.argosy.proto.v1.RoutedReplica;
 import io.argosy.proto.v1.RoutesGrpc;
-import io.argosy.wire.route.ClusterView;
+import io.argosy.wire.route.DescribeClusterService;
 import io.grpc.stub.StreamObserver;
 import java.util.Map;
 import java.util.function.Function;
@@ -39,7 +39,7 @@ public final class RoutesService extends RoutesGrpc.RoutesImplBase {
     private static boolean isKnown(GroupRoute group, Map<String, KnownTopics> known) {
         KnownTopics topics = known.get(group.name());
         return topics != null
-                && topics.getGroupUuid().equals(ClusterView.bytes(group.groupUuid()))
+                && topics.getGroupUuid().equals(DescribeClusterService.bytes(group.groupUuid()))
                 && topics.getTerm() == group.term()
                 && topics.getTopicsVersion() == group.topicsVersion();
     }
@@ -48,7 +48,7 @@ public final class RoutesService extends RoutesGrpc.RoutesImplBase {
         GroupRoute group = each.group();
         GroupRoutes.Builder routes = GroupRoutes.newBuilder()
                 .setName(group.name())
-                .setGroupUuid(ClusterView.bytes(group.groupUuid()))
+                .setGroupUuid(DescribeClusterService.bytes(group.groupUuid()))
                 .setTerm(group.term())
                 .setLeaderId(group.leader().orElse(0))
                 .setAutoCreate(group.autoCreate())

@@ -1,6 +1,6 @@
 package io.argosy.namesrv.route;
 
-import io.argosy.namesrv.route.Verdict.Refused;
+import io.argosy.namesrv.route.RegistrationResult.Rejected;
 import io.argosy.proto.v1.GroupRetries;
 import io.argosy.proto.v1.SeparateNamespaces;
 import io.argosy.proto.v1.TopicRoute;
@@ -36,12 +36,12 @@ public final class RouteTable {
     private static final int GONE_MAX = 1000;
 
     private final long expiryNanos;
-    private final NameOwners owners;
-    private final Map<String, GroupState> groups = new TreeMap<>();
-    private final Map<Long, RefusedReplica> refused = new TreeMap<>();
+    private final GroupNameRegistry owners;
+    private final Map<String, BrokerGroupRouteState> groups = new TreeMap<>();
+    private final Map<Long, RejectedReplica> refused = new TreeMap<>();
 
     /** Recently removed broker groups. A lagging replica may not know of the removal and try to register again. */
-    private final Deque<Fence> gone = new ArrayDeque<>();
+    private final Deque<GroupFencingToken> gone = new ArrayDeque<>();
 
     private long sessions;
     private volatile Namespaces namespaces = Namespaces.NONE;
@@ -60,35 +60,35 @@ public final class RouteTable {
      */
     public RouteTable(Duration expiry, OptionalLong startNanos) {
         this.expiryNanos = expiry.toNanos();
-        this.owners = new NameOwners(expiry, startNanos);
+        this.owners = new GroupNameRegistry(expiry, startNanos);
     }
 
     /** The state of one registration stream. Its methods may be called from any thread, but not concurrently. */
-    public final class Session {
+    public final class RegistrationSession {
 
         private final long number;
-        private Optional<Fence> fence = Optional.empty();
+        private Optional<GroupFencingToken> fence = Optional.empty();
         private int replicaId;
         /** The replica's last full registration, without topics. */
-        private Optional<Registered> told = Optional.empty();
+        private Optional<ReplicaRegistration> registration = Optional.empty();
 
-        private Session(long number) {
+        private RegistrationSession(long number) {
             this.number = number;
         }
 
         /** Applies a full registration, unless the table has newer state under the group's name. */
-        public Verdict full(Registered state, long nowNanos) {
+        public RegistrationResult full(ReplicaRegistration state, long nowNanos) {
             synchronized (RouteTable.this) {
-                told = Optional.of(state.summary(state.fence()));
-                Optional<Verdict> refusal = refusal(state, nowNanos);
+                registration = Optional.of(state.summary(state.fence()));
+                Optional<RegistrationResult> refusal = refusal(state, nowNanos);
                 if (refusal.isPresent()) {
                     return refusal.get();
                 }
                 leavePreviousPlace(state);
                 fence = Optional.of(state.fence());
                 replicaId = state.replicaId();
-                GroupState group = groups.get(state.fence().groupName());
-                if (group == null || group.nobodyLeft() || !group.sameIncarnation(state.fence())) {
+                BrokerGroupRouteState group = groups.get(state.fence().groupName());
+                if (group == null || group.isExpired() || !group.sameIncarnation(state.fence())) {
                     if (group != null && !group.groupUuid.equals(state.fence().groupUuid())) {
                         log.warn(
                                 "the name is reassigned to another group name={} uuid={} before={}",
@@ -96,7 +96,7 @@ public final class RouteTable {
                                 state.fence().groupUuid(),
                                 group.groupUuid);
                     }
-                    group = new GroupState(state.fence());
+                    group = new BrokerGroupRouteState(state.fence());
                     groups.put(group.name, group);
                     log.info(
                             "new group name={} uuid={} recoveryEpoch={}",
@@ -113,17 +113,17 @@ public final class RouteTable {
                         replicaId,
                         state.fence().term(),
                         state.topics().size());
-                return new Verdict.Accepted();
+                return new RegistrationResult.Accepted();
             }
         }
 
         /**
          * Handles the removal of the replica's group from the cluster: drops its route and rejects later registrations.
          */
-        public Verdict gone(Registered state) {
+        public RegistrationResult gone(ReplicaRegistration state) {
             synchronized (RouteTable.this) {
-                told = Optional.of(state.summary(state.fence()));
-                Fence left = state.fence();
+                registration = Optional.of(state.summary(state.fence()));
+                GroupFencingToken left = state.fence();
                 if (!isGone(left)) {
                     log.info("group has left the cluster name={} uuid={}", left.groupName(), left.groupUuid());
                     gone.addFirst(left);
@@ -131,7 +131,7 @@ public final class RouteTable {
                         gone.removeLast();
                     }
                 }
-                GroupState group = groups.get(left.groupName());
+                BrokerGroupRouteState group = groups.get(left.groupName());
                 if (group != null && group.sameIncarnation(left)) {
                     groups.remove(group.name);
                     owners.release(group.name, group.groupUuid);
@@ -141,30 +141,33 @@ public final class RouteTable {
             }
         }
 
-        private Verdict wasRemoved(Fence left) {
+        private RegistrationResult wasRemoved(GroupFencingToken left) {
             refused.remove(number);
-            return new Refused(
+            return new Rejected(
                     "broker group " + left.groupName() + " was removed from the cluster: stop this process", false);
         }
 
         /** Applies a topic delta and updates the term and leader. */
-        public Verdict delta(Fence newer, TopicChanges changes, long nowNanos) {
+        public RegistrationResult delta(GroupFencingToken newer, TopicChanges changes, long nowNanos) {
             synchronized (RouteTable.this) {
                 return update(
                         newer,
                         nowNanos,
-                        group -> group.change(changes) ? new Verdict.Accepted() : new Verdict.SendFull());
+                        group -> group.change(changes)
+                                ? new RegistrationResult.Accepted()
+                                : new RegistrationResult.FullStateRequired());
             }
         }
 
         /** Records a heartbeat and updates the term and leader. */
-        public Verdict heartbeat(Fence newer, long topicsVersion, long nowNanos) {
+        public RegistrationResult heartbeat(GroupFencingToken newer, long topicsVersion, long nowNanos) {
             synchronized (RouteTable.this) {
                 return update(
                         newer,
                         nowNanos,
-                        group ->
-                                group.knowsTopicsUpTo(topicsVersion) ? new Verdict.Accepted() : new Verdict.SendFull());
+                        group -> group.knowsTopicsUpTo(topicsVersion)
+                                ? new RegistrationResult.Accepted()
+                                : new RegistrationResult.FullStateRequired());
             }
         }
 
@@ -180,33 +183,36 @@ public final class RouteTable {
             }
         }
 
-        private Verdict update(Fence newer, long nowNanos, Function<GroupState, Verdict> change) {
-            if (told.isEmpty()) {
-                return new Verdict.SendFull();
+        private RegistrationResult update(
+                GroupFencingToken newer, long nowNanos, Function<BrokerGroupRouteState, RegistrationResult> change) {
+            if (registration.isEmpty()) {
+                return new RegistrationResult.FullStateRequired();
             }
-            Optional<Verdict> refusal = refusal(told.get().summary(newer), nowNanos);
+            Optional<RegistrationResult> refusal = refusal(registration.get().summary(newer), nowNanos);
             if (refusal.isPresent()) {
                 return refusal.get();
             }
-            GroupState group = groups.get(newer.groupName());
-            if (group == null || !group.sameIncarnation(newer) || !group.heard(number, replicaId, newer, nowNanos)) {
-                return new Verdict.SendFull();
+            BrokerGroupRouteState group = groups.get(newer.groupName());
+            if (group == null
+                    || !group.sameIncarnation(newer)
+                    || !group.recordHeartbeat(number, replicaId, newer, nowNanos)) {
+                return new RegistrationResult.FullStateRequired();
             }
             fence = Optional.of(newer);
-            owners.heard(newer.groupName(), nowNanos);
+            owners.recordHeartbeat(newer.groupName(), nowNanos);
             return change.apply(group);
         }
 
         /** Returns the rejection if this replica's updates must not be applied (D4). */
-        private Optional<Verdict> refusal(Registered state, long nowNanos) {
+        private Optional<RegistrationResult> refusal(ReplicaRegistration state, long nowNanos) {
             if (isGone(state.fence())) {
                 return Optional.of(wasRemoved(state.fence()));
             }
-            Optional<Refused> refusal = RouteTable.this.refusal(state, nowNanos);
+            Optional<Rejected> refusal = RouteTable.this.refusal(state, nowNanos);
             if (refusal.filter(r -> !r.notYet()).isPresent()) {
                 refused.put(
                         number,
-                        new RefusedReplica(
+                        new RejectedReplica(
                                 state.fence().groupName(),
                                 state.fence().groupUuid(),
                                 state.ownAddress(),
@@ -217,7 +223,7 @@ public final class RouteTable {
             return refusal.map(r -> r);
         }
 
-        private void leavePreviousPlace(Registered state) {
+        private void leavePreviousPlace(ReplicaRegistration state) {
             boolean moved = fence.isPresent()
                     && !(fence.get().groupName().equals(state.fence().groupName()) && replicaId == state.replicaId());
             if (moved) {
@@ -225,19 +231,19 @@ public final class RouteTable {
             }
         }
 
-        private Optional<GroupState> currentGroup() {
+        private Optional<BrokerGroupRouteState> currentGroup() {
             return fence.flatMap(
                     f -> Optional.ofNullable(groups.get(f.groupName())).filter(group -> group.sameIncarnation(f)));
         }
     }
 
     /** Opens a session for a new registration stream. */
-    public synchronized Session open() {
-        return new Session(++sessions);
+    public synchronized RegistrationSession open() {
+        return new RegistrationSession(++sessions);
     }
 
     /** Returns the connected replicas whose registration is rejected, in the order in which they connected. */
-    public synchronized List<RefusedReplica> refused() {
+    public synchronized List<RejectedReplica> refused() {
         return List.copyOf(refused.values());
     }
 
@@ -246,10 +252,10 @@ public final class RouteTable {
      * listed while its name is reserved, so that operators can see that it is missing.
      */
     public synchronized void expire(long nowNanos) {
-        for (GroupState group : groups.values()) {
-            boolean hadReplicas = !group.nobodyLeft();
-            group.forgetSilentSince(nowNanos - expiryNanos);
-            if (hadReplicas && group.nobodyLeft()) {
+        for (BrokerGroupRouteState group : groups.values()) {
+            boolean hadReplicas = !group.isExpired();
+            group.expireReplicas(nowNanos - expiryNanos);
+            if (hadReplicas && group.isExpired()) {
                 log.warn(
                         "group expired name={} uuid={} silentSeconds={}",
                         group.name,
@@ -257,26 +263,27 @@ public final class RouteTable {
                         Duration.ofNanos(expiryNanos).toSeconds());
             }
         }
-        owners.forgetFree(nowNanos);
-        groups.values().removeIf(group -> group.nobodyLeft() && !owners.isKept(group.name));
+        owners.removeExpired(nowNanos);
+        groups.values().removeIf(group -> group.isExpired() && !owners.isReserved(group.name));
         learnNamespaces();
     }
 
     /** Returns the number of broker groups that have not expired. */
     public synchronized long groupsWithRoutes() {
-        return groups.values().stream().filter(group -> !group.nobodyLeft()).count();
+        return groups.values().stream().filter(group -> !group.isExpired()).count();
     }
 
     /** Returns whether the group was removed. A group forcibly recovered from a backup counts as a different group. */
-    private boolean isGone(Fence fence) {
+    private boolean isGone(GroupFencingToken fence) {
         return gone.stream()
                 .anyMatch(left ->
                         left.groupUuid().equals(fence.groupUuid()) && left.recoveryEpoch() == fence.recoveryEpoch());
     }
 
     private void learnNamespaces() {
-        List<SeparateNamespaces> told =
-                groups.values().stream().flatMap(GroupState::namespaces).toList();
+        List<SeparateNamespaces> told = groups.values().stream()
+                .flatMap(BrokerGroupRouteState::namespaces)
+                .toList();
         Optional<SeparateNamespaces> newest = told.stream().max(NEWER);
         namespaces = newest.map(known -> Namespaces.of(known.getNamesList())).orElse(Namespaces.NONE);
         // Replicas of older versions report the same list without this flag. They cannot authorize route queries on
@@ -306,7 +313,7 @@ public final class RouteTable {
 
     /** Returns all broker groups, sorted by name. */
     public synchronized List<GroupRoute> groups() {
-        return groups.values().stream().map(GroupState::view).toList();
+        return groups.values().stream().map(BrokerGroupRouteState::view).toList();
     }
 
     /** Returns all broker groups, sorted by name. Topics are included for the groups that match the predicate. */
@@ -331,33 +338,33 @@ public final class RouteTable {
     public record GroupTopics(GroupRoute group, Optional<List<TopicRoute>> topics) {}
 
     /** Returns the broker groups that host the topic, sorted by name; empty if the topic is unknown. */
-    public synchronized List<TopicPlace> places(String topic) {
-        List<TopicPlace> places = new ArrayList<>();
-        for (GroupState group : groups.values()) {
+    public synchronized List<TopicPlacement> placements(String topic) {
+        List<TopicPlacement> places = new ArrayList<>();
+        for (BrokerGroupRouteState group : groups.values()) {
             TopicRoute route = group.topics.get(topic);
             if (route != null) {
-                places.add(new TopicPlace(group.view(), route));
+                places.add(new TopicPlacement(group.view(), route));
             }
         }
         return places;
     }
 
     /** A topic's route in one of the broker groups that host it. */
-    public record TopicPlace(GroupRoute group, TopicRoute topic) {}
+    public record TopicPlacement(GroupRoute group, TopicRoute topic) {}
 
-    private Optional<Refused> refusal(Registered state, long nowNanos) {
-        Fence fence = state.fence();
-        GroupState group = groups.get(fence.groupName());
-        if (group == null || group.nobodyLeft() || !group.groupUuid.equals(fence.groupUuid())) {
-            return owners.refusal(state, group != null && group.anyConnected(), nowNanos);
+    private Optional<Rejected> refusal(ReplicaRegistration state, long nowNanos) {
+        GroupFencingToken fence = state.fence();
+        BrokerGroupRouteState group = groups.get(fence.groupName());
+        if (group == null || group.isExpired() || !group.groupUuid.equals(fence.groupUuid())) {
+            return owners.rejection(state, group != null && group.anyConnected(), nowNanos);
         }
         if (fence.recoveryEpoch() < group.recoveryEpoch) {
-            return Optional.of(new Refused(
+            return Optional.of(new Rejected(
                     "recovery epoch " + fence.recoveryEpoch() + " is outdated, the group is at " + group.recoveryEpoch,
                     false));
         }
         if (group.hasOtherProcessOf(state, nowNanos)) {
-            return Optional.of(new Refused(
+            return Optional.of(new Rejected(
                     "replica " + state.replicaId() + " of group " + group.name
                             + " is registered by another process, which is connected: two processes run with copies of"
                             + " one data directory. Stop the process that is not at the configured address of replica "

@@ -80,13 +80,13 @@ final class RegistrationTest {
 
         updates.onNext(full());
         assertThat(answers.next().getOk()).isTrue();
-        assertThat(table.places("orders")).hasSize(1);
+        assertThat(table.placements("orders")).hasSize(1);
         assertThat(table.groups().get(0).replicas().get(0).connected()).isTrue();
         channel.shutdownNow();
 
         await().untilAsserted(() ->
                 assertThat(table.groups().get(0).replicas().get(0).connected()).isFalse());
-        assertThat(table.places("orders")).hasSize(1);
+        assertThat(table.placements("orders")).hasSize(1);
     }
 
     @Test

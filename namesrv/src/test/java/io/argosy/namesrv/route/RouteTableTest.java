@@ -3,11 +3,11 @@ package io.argosy.namesrv.route;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.namesrv.route.GroupRoute.ReplicaRoute;
-import io.argosy.namesrv.route.RouteTable.Session;
-import io.argosy.namesrv.route.RouteTable.TopicPlace;
-import io.argosy.namesrv.route.Verdict.Accepted;
-import io.argosy.namesrv.route.Verdict.Refused;
-import io.argosy.namesrv.route.Verdict.SendFull;
+import io.argosy.namesrv.route.RegistrationResult.Accepted;
+import io.argosy.namesrv.route.RegistrationResult.FullStateRequired;
+import io.argosy.namesrv.route.RegistrationResult.Rejected;
+import io.argosy.namesrv.route.RouteTable.RegistrationSession;
+import io.argosy.namesrv.route.RouteTable.TopicPlacement;
 import io.argosy.proto.v1.AutoCreate;
 import io.argosy.proto.v1.ReplicaAddress;
 import io.argosy.proto.v1.SeparateNamespaces;
@@ -32,7 +32,7 @@ final class RouteTableTest {
 
     @Test
     void fullStateMakesARoute() {
-        Session leader = table.open();
+        RegistrationSession leader = table.open();
 
         assertThat(leader.full(state(2, leads(7, 2), 3, "orders", "bills"), nowNanos))
                 .isEqualTo(new Accepted());
@@ -44,16 +44,16 @@ final class RouteTableTest {
         assertThat(group.replicas())
                 .extracting(r -> r.address().getClientPort())
                 .containsExactly(10911, 10912, 10913);
-        assertThat(table.places("orders")).hasSize(1);
-        assertThat(table.places("unknown")).isEmpty();
+        assertThat(table.placements("orders")).hasSize(1);
+        assertThat(table.placements("unknown")).isEmpty();
     }
 
     @Test
     void aReplicaThatLagsDoesNotUndoThatItsGroupIsLeaving() {
-        Registered plain = state(1, leads(7, 1), 4);
+        ReplicaRegistration plain = state(1, leads(7, 1), 4);
         table.open()
                 .full(
-                        new Registered(
+                        new ReplicaRegistration(
                                 1,
                                 plain.fence(),
                                 plain.replicas(),
@@ -76,8 +76,8 @@ final class RouteTableTest {
 
     @Test
     void aGroupThatIsGoneIsForgottenAtOnceWhateverItsOtherReplicasSayAndItsNameIsFree() {
-        Session leader = table.open();
-        Session lagging = table.open();
+        RegistrationSession leader = table.open();
+        RegistrationSession lagging = table.open();
         leader.full(state(1, leads(7, 1), 3, "orders"), nowNanos);
         lagging.full(state(2, follows(7), 3, "orders"), nowNanos);
 
@@ -87,15 +87,15 @@ final class RouteTableTest {
 
         assertThat(table.groups()).isEmpty();
         assertThat(table.refused()).isEmpty();
-        table.open().full(state(1, new Fence("g1", RECREATED, 0, 1, Optional.of(1)), 0), nowNanos);
+        table.open().full(state(1, new GroupFencingToken("g1", RECREATED, 0, 1, Optional.of(1)), 0), nowNanos);
         leader.gone(state(1, leads(7, 1), 5));
         assertThat(onlyGroup().groupUuid()).isEqualTo(RECREATED);
     }
 
     @Test
     void deposedLeaderNeverTakesTheRouteBack() {
-        Session old = table.open();
-        Session elected = table.open();
+        RegistrationSession old = table.open();
+        RegistrationSession elected = table.open();
         old.full(state(1, leads(7, 1), 1), nowNanos);
         elected.full(state(2, leads(8, 2), 1), nowNanos);
 
@@ -105,7 +105,7 @@ final class RouteTableTest {
         assertThat(onlyGroup().leader()).contains(2);
         old.full(state(1, leads(7, 1), 1), nowNanos);
         assertThat(onlyGroup().leader()).contains(2);
-        Session again = table.open();
+        RegistrationSession again = table.open();
         again.full(state(1, leads(7, 1), 1), nowNanos);
 
         assertThat(onlyGroup().leader()).contains(2);
@@ -123,7 +123,7 @@ final class RouteTableTest {
 
     @Test
     void aLeaderThatStepsDownWithinItsTermLeadsNoMore() {
-        RouteTable.Session leader = table.open();
+        RouteTable.RegistrationSession leader = table.open();
         leader.full(state(1, leads(7, 1), 1), nowNanos);
 
         leader.heartbeat(follows(7), 1, nowNanos);
@@ -142,32 +142,32 @@ final class RouteTableTest {
 
     @Test
     void endOfTheStreamIsNoticedAtOnceAndTheRouteStays() {
-        Session leader = table.open();
+        RegistrationSession leader = table.open();
         leader.full(state(1, leads(7, 1), 1, "orders"), nowNanos);
 
         leader.closed();
 
         assertThat(connected(onlyGroup())).containsExactly(false, false, false);
         assertThat(onlyGroup().leader()).isEmpty();
-        assertThat(table.places("orders")).hasSize(1);
+        assertThat(table.placements("orders")).hasSize(1);
     }
 
     @Test
     void endOfAnOlderStreamOfTheSameReplicaMeansNothing() {
-        Session older = table.open();
-        Session newer = table.open();
+        RegistrationSession older = table.open();
+        RegistrationSession newer = table.open();
         older.full(state(1, leads(7, 1), 1), nowNanos);
         newer.full(state(1, leads(7, 1), 1), nowNanos);
 
         older.closed();
 
         assertThat(connected(onlyGroup())).containsExactly(true, false, false);
-        assertThat(older.heartbeat(leads(7, 1), 1, nowNanos)).isEqualTo(new SendFull());
+        assertThat(older.heartbeat(leads(7, 1), 1, nowNanos)).isEqualTo(new FullStateRequired());
     }
 
     @Test
     void groupExpiresAfterSilenceAndNotBefore() {
-        Session leader = table.open();
+        RegistrationSession leader = table.open();
         leader.full(state(1, leads(7, 1), 1, "orders"), nowNanos);
         leader.closed();
 
@@ -176,12 +176,12 @@ final class RouteTableTest {
         table.expire(nowNanos + TimeUnit.SECONDS.toNanos(120));
 
         assertThat(table.groups()).isEmpty();
-        assertThat(table.places("orders")).isEmpty();
+        assertThat(table.placements("orders")).isEmpty();
     }
 
     @Test
     void aDeadGroupStaysKnownAsLongAsItsNameAndKeepsItsTopicsInOrder() {
-        Session leader = table.open();
+        RegistrationSession leader = table.open();
         leader.full(state(1, leads(7, 1), 1, "orders"), nowNanos);
         TopicRoute inOrder = topic("steps").toBuilder()
                 .addAcceptMessageTypes(MessageType.FIFO_VALUE)
@@ -196,8 +196,8 @@ final class RouteTableTest {
         assertThat(onlyGroup().leader()).isEmpty();
         assertThat(onlyGroup().autoCreate().getEnabled()).isFalse();
         assertThat(table.groupsWithRoutes()).isZero();
-        assertThat(table.places("orders")).isEmpty();
-        assertThat(table.places("steps")).hasSize(1);
+        assertThat(table.placements("orders")).isEmpty();
+        assertThat(table.placements("steps")).hasSize(1);
 
         table.expire(nowNanos + TimeUnit.HOURS.toNanos(1));
         assertThat(table.groups()).isEmpty();
@@ -205,23 +205,23 @@ final class RouteTableTest {
 
     @Test
     void aDeadGroupThatReturnsHasAllItsTopicsAgain() {
-        Session leader = table.open();
+        RegistrationSession leader = table.open();
         leader.full(state(1, leads(7, 1), 1, "orders"), nowNanos);
         nowNanos += TimeUnit.HOURS.toNanos(1);
         leader.heartbeat(leads(7, 1), 1, nowNanos);
         nowNanos += TimeUnit.MINUTES.toNanos(5);
         table.expire(nowNanos);
 
-        assertThat(leader.heartbeat(leads(7, 1), 1, nowNanos)).isEqualTo(new SendFull());
+        assertThat(leader.heartbeat(leads(7, 1), 1, nowNanos)).isEqualTo(new FullStateRequired());
         assertThat(leader.full(state(1, leads(7, 1), 1, "orders"), nowNanos)).isEqualTo(new Accepted());
 
-        assertThat(table.places("orders")).hasSize(1);
+        assertThat(table.placements("orders")).hasSize(1);
         assertThat(onlyGroup().leader()).contains(1);
     }
 
     @Test
     void heartbeatsKeepAGroupAlive() {
-        Session leader = table.open();
+        RegistrationSession leader = table.open();
         leader.full(state(1, leads(7, 1), 1, "orders"), nowNanos);
 
         for (int minute = 0; minute < 10; minute++) {
@@ -230,13 +230,13 @@ final class RouteTableTest {
             table.expire(nowNanos);
         }
 
-        assertThat(table.places("orders")).hasSize(1);
+        assertThat(table.placements("orders")).hasSize(1);
     }
 
     @Test
     void replicaThatIsSilentOnAnOpenStreamIsForgottenAndMustSayEverythingAgain() {
-        Session silent = table.open();
-        Session leader = table.open();
+        RegistrationSession silent = table.open();
+        RegistrationSession leader = table.open();
         silent.full(state(2, follows(7), 1), nowNanos);
         leader.full(state(1, leads(7, 1), 1), nowNanos);
 
@@ -245,47 +245,48 @@ final class RouteTableTest {
         table.expire(nowNanos);
 
         assertThat(connected(onlyGroup())).containsExactly(true, false, false);
-        assertThat(silent.heartbeat(follows(7), 1, nowNanos)).isEqualTo(new SendFull());
+        assertThat(silent.heartbeat(follows(7), 1, nowNanos)).isEqualTo(new FullStateRequired());
     }
 
     @Test
     void wipedGroupIsRefusedWhileTheOldOneIsConnectedAndThenReplacesIt() {
-        Session old = table.open();
-        Session recreated = table.open();
+        RegistrationSession old = table.open();
+        RegistrationSession recreated = table.open();
         old.full(state(1, leads(70, 1), 9, "orders"), nowNanos);
-        Fence newborn = new Fence("g1", RECREATED, 0, 1, Optional.of(1));
+        GroupFencingToken newborn = new GroupFencingToken("g1", RECREATED, 0, 1, Optional.of(1));
 
-        assertThat(recreated.full(state(1, newborn, 1, "fresh"), nowNanos)).isInstanceOf(Refused.class);
+        assertThat(recreated.full(state(1, newborn, 1, "fresh"), nowNanos)).isInstanceOf(Rejected.class);
         assertThat(onlyGroup().groupUuid()).isEqualTo(GROUP);
         old.closed();
         assertThat(recreated.full(state(1, newborn, 1, "fresh"), nowNanos)).isEqualTo(new Accepted());
 
         assertThat(onlyGroup().groupUuid()).isEqualTo(RECREATED);
         assertThat(onlyGroup().term()).isEqualTo(1);
-        assertThat(table.places("orders")).isEmpty();
-        assertThat(table.places("fresh")).hasSize(1);
-        assertThat(old.heartbeat(leads(71, 1), 9, nowNanos)).isInstanceOf(Refused.class);
+        assertThat(table.placements("orders")).isEmpty();
+        assertThat(table.placements("fresh")).hasSize(1);
+        assertThat(old.heartbeat(leads(71, 1), 9, nowNanos)).isInstanceOf(Rejected.class);
     }
 
     @Test
     void recoveredGroupReplacesItsFormerSelfWhateverTheTerms() {
-        Session former = table.open();
-        Session recovered = table.open();
+        RegistrationSession former = table.open();
+        RegistrationSession recovered = table.open();
         former.full(state(1, leads(70, 1), 9, "lost"), nowNanos);
 
-        Verdict verdict = recovered.full(state(2, new Fence("g1", GROUP, 1, 3, Optional.of(2)), 8, "orders"), nowNanos);
+        RegistrationResult verdict = recovered.full(
+                state(2, new GroupFencingToken("g1", GROUP, 1, 3, Optional.of(2)), 8, "orders"), nowNanos);
 
         assertThat(verdict).isEqualTo(new Accepted());
         assertThat(onlyGroup().leader()).contains(2);
-        assertThat(table.places("lost")).isEmpty();
-        assertThat(former.heartbeat(leads(70, 1), 9, nowNanos)).isInstanceOf(Refused.class);
-        assertThat(former.full(state(1, leads(71, 1), 10), nowNanos)).isInstanceOf(Refused.class);
+        assertThat(table.placements("lost")).isEmpty();
+        assertThat(former.heartbeat(leads(70, 1), 9, nowNanos)).isInstanceOf(Rejected.class);
+        assertThat(former.full(state(1, leads(71, 1), 10), nowNanos)).isInstanceOf(Rejected.class);
     }
 
     @Test
     void changesAreAppliedOnceWhicheverReplicaSaysThemFirst() {
-        Session first = table.open();
-        Session second = table.open();
+        RegistrationSession first = table.open();
+        RegistrationSession second = table.open();
         first.full(state(1, leads(7, 1), 1, "orders"), nowNanos);
         second.full(state(2, follows(7), 1, "orders"), nowNanos);
         TopicChanges changes = new TopicChanges(1, 3, List.of(topic("bills")), List.of("orders"));
@@ -294,21 +295,21 @@ final class RouteTableTest {
         first.delta(leads(7, 1), new TopicChanges(3, 4, List.of(), List.of("bills")), nowNanos);
         assertThat(second.delta(follows(7), changes, nowNanos)).isEqualTo(new Accepted());
 
-        assertThat(table.places("orders")).isEmpty();
-        assertThat(table.places("bills")).isEmpty();
+        assertThat(table.placements("orders")).isEmpty();
+        assertThat(table.placements("bills")).isEmpty();
         assertThat(onlyGroup().topicsVersion()).isEqualTo(4);
     }
 
     @Test
     void missingChangesAreAskedFor() {
-        Session leader = table.open();
+        RegistrationSession leader = table.open();
         leader.full(state(1, leads(7, 1), 1), nowNanos);
 
         assertThat(leader.delta(leads(7, 1), new TopicChanges(2, 3, List.of(topic("b")), List.of()), nowNanos))
-                .isEqualTo(new SendFull());
-        assertThat(leader.heartbeat(leads(7, 1), 2, nowNanos)).isEqualTo(new SendFull());
+                .isEqualTo(new FullStateRequired());
+        assertThat(leader.heartbeat(leads(7, 1), 2, nowNanos)).isEqualTo(new FullStateRequired());
         assertThat(leader.heartbeat(leads(7, 1), 1, nowNanos)).isEqualTo(new Accepted());
-        assertThat(table.places("b")).isEmpty();
+        assertThat(table.placements("b")).isEmpty();
     }
 
     @Test
@@ -317,12 +318,12 @@ final class RouteTableTest {
 
         table.open().full(state(2, follows(7), 4, "orders"), nowNanos);
 
-        assertThat(table.places("bills")).hasSize(1);
+        assertThat(table.placements("bills")).hasSize(1);
     }
 
     @Test
     void heartbeatOfAnUnknownReplicaAsksForEverything() {
-        assertThat(table.open().heartbeat(leads(7, 1), 1, nowNanos)).isEqualTo(new SendFull());
+        assertThat(table.open().heartbeat(leads(7, 1), 1, nowNanos)).isEqualTo(new FullStateRequired());
     }
 
     @Test
@@ -331,7 +332,7 @@ final class RouteTableTest {
         table.open().full(state(1, leads(7, 1), 1), nowNanos);
         table.open()
                 .full(
-                        new Registered(
+                        new ReplicaRegistration(
                                 2,
                                 follows(7),
                                 List.of(address(1), moved, address(3)),
@@ -352,12 +353,12 @@ final class RouteTableTest {
 
     @Test
     void topicOnTwoGroupsHasTwoPlacesInOrderOfTheirNames() {
-        Fence other = new Fence("g0", RECREATED, 0, 1, Optional.of(1));
+        GroupFencingToken other = new GroupFencingToken("g0", RECREATED, 0, 1, Optional.of(1));
         table.open().full(state(1, leads(7, 1), 1, "orders"), nowNanos);
         table.open().full(state(1, other, 1, "orders"), nowNanos);
 
-        assertThat(table.places("orders"))
-                .extracting(TopicPlace::group)
+        assertThat(table.placements("orders"))
+                .extracting(TopicPlacement::group)
                 .extracting(GroupRoute::name)
                 .containsExactly("g0", "g1");
     }
@@ -371,16 +372,17 @@ final class RouteTableTest {
         return group.replicas().stream().map(ReplicaRoute::connected).toList();
     }
 
-    private static Fence leads(long term, int replicaId) {
-        return new Fence("g1", GROUP, 0, term, Optional.of(replicaId));
+    private static GroupFencingToken leads(long term, int replicaId) {
+        return new GroupFencingToken("g1", GROUP, 0, term, Optional.of(replicaId));
     }
 
-    private static Fence follows(long term) {
-        return new Fence("g1", GROUP, 0, term, Optional.empty());
+    private static GroupFencingToken follows(long term) {
+        return new GroupFencingToken("g1", GROUP, 0, term, Optional.empty());
     }
 
-    private static Registered state(int replicaId, Fence fence, long topicsVersion, String... topics) {
-        return new Registered(
+    private static ReplicaRegistration state(
+            int replicaId, GroupFencingToken fence, long topicsVersion, String... topics) {
+        return new ReplicaRegistration(
                 replicaId,
                 fence,
                 IntStream.rangeClosed(1, 3).mapToObj(RouteTableTest::address).toList(),

@@ -16,14 +16,14 @@ import io.argosy.proto.v2.ReceiveMessageResponse;
 import io.argosy.proto.v2.Resource;
 import io.argosy.proto.v2.Status;
 import io.argosy.server.listener.ClientLimits;
-import io.argosy.server.listener.ClientPort;
-import io.argosy.server.listener.ServerTls;
+import io.argosy.server.listener.ClientListenerFactory;
+import io.argosy.server.listener.ClientPortTls;
 import io.argosy.wire.name.Namespaces;
 import io.argosy.wire.protocol.ClientHeaders;
 import io.argosy.wire.route.RouteSource;
-import io.argosy.wire.tls.Encryption;
 import io.argosy.wire.tls.PeerTls;
 import io.argosy.wire.tls.SelfSignedCertificate;
+import io.argosy.wire.tls.ServerTlsConfig;
 import io.argosy.wire.tls.TlsUse;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
@@ -63,7 +63,7 @@ class PassedCallsTest {
     private volatile boolean brokerHangs;
     private volatile boolean plaintextTold;
     private final ClientLimits limits = ClientLimits.of(16 << 20, 16 << 20, 100);
-    private NameServerPlane plane;
+    private NameServerClientListener plane;
     private MessagingServiceGrpc.MessagingServiceBlockingStub client;
 
     /** A broker of two replicas, which refuses plaintext: the one that seems to lead is dead. */
@@ -75,13 +75,14 @@ class PassedCallsTest {
         dead.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
         deadPort = dead.getLocalPort();
         SecureRandom random = new SecureRandom();
-        ServerTls tlsOnly = ServerTls.of(
-                new Encryption(Optional.empty(), Optional.empty(), TlsUse.REQUIRED, TlsUse.REQUIRED),
+        ClientPortTls tlsOnly = ClientPortTls.of(
+                new ServerTlsConfig(Optional.empty(), Optional.empty(), TlsUse.REQUIRED, TlsUse.REQUIRED),
                 PeerTls.of(new byte[32], random),
                 "test",
                 Instant.now(),
                 random);
-        Server broker = ClientPort.builder(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), tlsOnly, limits)
+        Server broker = ClientListenerFactory.builder(
+                        new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), tlsOnly, limits)
                 .addService(new Broker())
                 .intercept(new ServerInterceptor() {
                     @Override
@@ -95,7 +96,7 @@ class PassedCallsTest {
                 .build()
                 .start();
         running.add(() -> broker.shutdownNow().awaitTermination(60, TimeUnit.SECONDS));
-        RouteSource.Group group = new RouteSource.Group(
+        RouteSource.BrokerGroup group = new RouteSource.BrokerGroup(
                 "g1",
                 Optional.empty(),
                 1,
@@ -103,18 +104,18 @@ class PassedCallsTest {
                 List.of(replica(1, deadPort), replica(2, broker.getPort())),
                 Optional.empty());
         InstantSource clock = InstantSource.system();
-        plane = NameServerPlane.start(
+        plane = NameServerClientListener.start(
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-                ServerTls.of(SelfSignedCertificate.create("test", clock.instant(), new SecureRandom())),
+                ClientPortTls.of(SelfSignedCertificate.create("test", clock.instant(), new SecureRandom())),
                 limits,
                 new RouteSource() {
                     @Override
-                    public List<Group> groups() {
+                    public List<BrokerGroup> groups() {
                         return List.of(group);
                     }
 
                     @Override
-                    public List<Place> places(String topic) {
+                    public List<TopicQueues> places(String topic) {
                         return List.of();
                     }
                 },
@@ -228,6 +229,6 @@ class PassedCallsTest {
                         .getCode())
                 .isEqualTo(Code.OK);
         assertThat(callers).containsExactly("rust@1", "rust@1");
-        await().until(() -> limits.answers().taken() == 0);
+        await().until(() -> limits.responses().taken() == 0);
     }
 }

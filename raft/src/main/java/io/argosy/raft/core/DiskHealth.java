@@ -20,7 +20,7 @@ final class DiskHealth {
     private boolean wasFull;
     private long roomSinceNanos;
 
-    DiskHealth(CoreConfig config) {
+    DiskHealth(RaftCoreConfig config) {
         this.electionMinNanos = config.electionMinNanos();
         this.electionMaxNanos = config.electionMaxNanos();
     }
@@ -65,7 +65,7 @@ final class DiskHealth {
         return full && nowNanos - fullSinceNanos >= SETTLED_TIMEOUTS * electionMaxNanos;
     }
 
-    boolean speaksAgainstLeading() {
+    boolean isSlowOrFull() {
         return slow || wasFull;
     }
 }

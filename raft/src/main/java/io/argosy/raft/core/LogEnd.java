@@ -17,7 +17,7 @@ public record LogEnd(long term, long index) {
         return term < other.term || (term == other.term && index < other.index);
     }
 
-    LogEnd orFurther(LogEnd other) {
+    LogEnd max(LogEnd other) {
         return isBehind(other) ? other : this;
     }
 }

@@ -5,7 +5,7 @@ import io.argosy.raft.ReplicaId;
 /** The leader's replication progress for one peer. Everything except the stream state is reset on each election. */
 final class PeerProgress {
 
-    enum State {
+    enum ReplicationState {
         /** The match index is unknown. The leader sends one request at a time until one is accepted. */
         PROBE,
         /** The leader pipelines requests, up to the in-flight limit. */
@@ -15,7 +15,7 @@ final class PeerProgress {
     }
 
     final ReplicaId id;
-    final Inflight inflight = new Inflight();
+    final InflightAppends inflight = new InflightAppends();
 
     // The peer's attributes from the membership.
     boolean voter;
@@ -31,7 +31,7 @@ final class PeerProgress {
     long session;
     boolean streamOpen;
 
-    State state = State.PROBE;
+    ReplicationState state = ReplicationState.PROBE;
     /** The highest index that matches the leader's log and is durable on the peer; {@code matchIndex < nextIndex}. */
     long matchIndex;
 
@@ -44,7 +44,7 @@ final class PeerProgress {
     /** Whether a probe is in flight, in state PROBE. */
     boolean probeSent;
     /** Whether to send an empty append next, which only checks whether the earlier requests arrived. */
-    boolean nudge;
+    boolean emptyAppendDue;
     /** Whether a snapshot offer must be sent, in state SNAPSHOT. */
     boolean offerDue;
 
@@ -56,7 +56,7 @@ final class PeerProgress {
     long readRetryNanos;
 
     /** The time of the peer's last response, or the time at which this leader started tracking it. */
-    long heardNanos;
+    long lastSeenNanos;
     /** Whether the peer has responded to this leader. */
     boolean answered;
     /** The time of the last append response, or the time at which the first in-flight append was sent. */
@@ -70,12 +70,12 @@ final class PeerProgress {
      */
     long completeFrom = Long.MAX_VALUE;
 
-    boolean hasSaidWhatItHolds() {
+    boolean hasReportedRange() {
         return completeFrom != Long.MAX_VALUE;
     }
 
-    void heard(long nowNanos) {
-        heardNanos = nowNanos;
+    void recordResponse(long nowNanos) {
+        lastSeenNanos = nowNanos;
         answered = true;
     }
 
@@ -88,7 +88,7 @@ final class PeerProgress {
         matchIndex = 0;
         nextIndex = next;
         matchConfirmed = false;
-        heardNanos = nowNanos;
+        lastSeenNanos = nowNanos;
         answered = false;
         confirmedRound = 0;
         diskSlow = false;
@@ -101,11 +101,11 @@ final class PeerProgress {
 
     /** Discards the in-flight requests and starts probing at the index. */
     void probe(long next, long nowNanos) {
-        state = State.PROBE;
+        state = ReplicationState.PROBE;
         nextIndex = Math.max(next, matchIndex + 1);
         inflight.clear();
         probeSent = false;
-        nudge = false;
+        emptyAppendDue = false;
         readFrom = 0;
         progressNanos = nowNanos;
     }

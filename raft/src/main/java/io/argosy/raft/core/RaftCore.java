@@ -1,31 +1,31 @@
 package io.argosy.raft.core;
 
-import io.argosy.raft.Entry;
+import io.argosy.raft.ChangeRejection;
+import io.argosy.raft.ChangeRejection.Reason;
 import io.argosy.raft.EntryType;
-import io.argosy.raft.Forbidden;
-import io.argosy.raft.Forbidden.Reason;
-import io.argosy.raft.Member;
+import io.argosy.raft.LogEntry;
 import io.argosy.raft.Membership;
 import io.argosy.raft.MembershipChange;
+import io.argosy.raft.RaftMember;
+import io.argosy.raft.RaftRole;
 import io.argosy.raft.RaftStatus;
 import io.argosy.raft.ReplicaId;
-import io.argosy.raft.Role;
 import io.argosy.raft.RoleChange;
-import io.argosy.raft.core.Effects.Persist;
-import io.argosy.raft.core.Effects.ReadReady;
-import io.argosy.raft.core.HeldLog.Gap;
-import io.argosy.raft.core.Message.AppendRequest;
-import io.argosy.raft.core.Message.AppendResponse;
-import io.argosy.raft.core.Message.Heartbeat;
-import io.argosy.raft.core.Message.HeartbeatResponse;
-import io.argosy.raft.core.Message.LeaderResigned;
-import io.argosy.raft.core.Message.Refusal;
-import io.argosy.raft.core.Message.SnapshotOffer;
-import io.argosy.raft.core.Message.TimeoutNow;
-import io.argosy.raft.core.Message.VoteRequest;
-import io.argosy.raft.core.Message.VoteResponse;
-import io.argosy.raft.core.RestoredState.ConfigAt;
-import io.argosy.raft.core.RestoredState.TermStart;
+import io.argosy.raft.core.ElectionLogBounds.LostTermGap;
+import io.argosy.raft.core.RaftMessage.AppendRequest;
+import io.argosy.raft.core.RaftMessage.AppendResponse;
+import io.argosy.raft.core.RaftMessage.Heartbeat;
+import io.argosy.raft.core.RaftMessage.HeartbeatResponse;
+import io.argosy.raft.core.RaftMessage.LeaderResigned;
+import io.argosy.raft.core.RaftMessage.SnapshotOffer;
+import io.argosy.raft.core.RaftMessage.TimeoutNow;
+import io.argosy.raft.core.RaftMessage.VoteRejection;
+import io.argosy.raft.core.RaftMessage.VoteRequest;
+import io.argosy.raft.core.RaftMessage.VoteResponse;
+import io.argosy.raft.core.RaftOutput.PersistRequest;
+import io.argosy.raft.core.RaftOutput.ReadReady;
+import io.argosy.raft.core.RestoredRaftState.IndexedMembership;
+import io.argosy.raft.core.RestoredRaftState.TermStart;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -49,32 +49,32 @@ import java.util.stream.Collectors;
 public final class RaftCore {
 
     // This replica's identity and settings.
-    private final CoreConfig config;
+    private final RaftCoreConfig config;
     private final RandomGenerator random;
-    private final PauseGuard clock;
-    private final LogView log;
-    private final Durability durability;
-    private final Outbox outbox = new Outbox();
-    private final ReadRounds reads = new ReadRounds();
-    private final Shortfall shortfall = new Shortfall();
-    private final HeldLog held;
+    private final PauseAwareClock clock;
+    private final RaftLogView log;
+    private final DurabilityTracker durability;
+    private final RaftOutbox outbox = new RaftOutbox();
+    private final ReadIndexQueue reads = new ReadIndexQueue();
+    private final MissingDataTracker missing = new MissingDataTracker();
+    private final ElectionLogBounds held;
     private final TreeMap<ReplicaId, Long> openSessions = new TreeMap<>();
-    private final Replicator replicator;
-    private final CatchUp catchUp = new CatchUp();
-    private final Divergence divergence = new Divergence();
+    private final LogReplicator replicator;
+    private final CatchUpTracker catchUp = new CatchUpTracker();
+    private final DivergenceDetector divergence = new DivergenceDetector();
     private final DiskHealth disk;
-    private final Patience patience;
-    private final ChangeRules changeRules;
-    private final Successors successors;
+    private final AdaptiveElectionTimeout timeouts;
+    private final MembershipChangeValidator changeRules;
+    private final TransferTargetSelector successors;
 
     // This replica's status in the group, derived from the membership in effect.
-    private final ConfigHistory configs;
-    private Ballot ballot = new Ballot(Set.of());
+    private final MembershipHistory configs;
+    private VoteTally ballot = new VoteTally(Set.of());
     /** Whether this store may participate under its replica ID. If false, the core is inactive. */
-    private boolean takesPart;
+    private boolean participates;
 
     private boolean voter;
-    private int priority = Member.PRIORITY_DEFAULT;
+    private int priority = RaftMember.PRIORITY_DEFAULT;
     private long nowNanos;
 
     // Persistent state (Raft paper, figure 2).
@@ -83,7 +83,7 @@ public final class RaftCore {
     private HardState handedHardState;
 
     // Volatile state. lastApplied <= commitIndex <= lastIndex
-    private Role role = Role.FOLLOWER;
+    private RaftRole role = RaftRole.FOLLOWER;
     private Optional<ReplicaId> leader = Optional.empty();
     private long commitIndex;
     private long lastApplied;
@@ -105,15 +105,15 @@ public final class RaftCore {
 
     private long fastRetryEndNanos;
     /** This candidate's vote request, and the time at which it is resent to the voters that have not responded. */
-    private Optional<VoteRequest> asked = Optional.empty();
+    private Optional<VoteRequest> voteRequest = Optional.empty();
 
-    private long askAgainDueNanos;
+    private long voteRetryNanos;
 
     // Leader state.
     private long termFirstIndex;
     private long heartbeatDueNanos;
     private boolean heartbeatDue;
-    private Optional<TransferProgress> transfer = Optional.empty();
+    private Optional<LeadershipTransfer> transfer = Optional.empty();
     /** The time of the next check for a better leader. */
     private long betterLeaderDueNanos;
     /** Whether this leader's own removal is committed, so that it steps down at the end of this iteration (R52). */
@@ -128,28 +128,28 @@ public final class RaftCore {
     private List<ReadReady> readsReady = new ArrayList<>();
     private List<Long> readsFailed = new ArrayList<>();
 
-    public RaftCore(CoreConfig config, RestoredState restored, RandomGenerator random, long nowNanos) {
+    public RaftCore(RaftCoreConfig config, RestoredRaftState restored, RandomGenerator random, long nowNanos) {
         this.config = config;
         this.random = random;
         this.nowNanos = nowNanos;
-        this.clock = new PauseGuard(config.electionMinNanos() / 2, shortNanos() / 2, nowNanos);
-        this.log = new LogView(restored.firstIndex(), restored.lastIndex(), restored.terms());
-        this.durability = new Durability(restored.hardState(), restored.lastIndex());
+        this.clock = new PauseAwareClock(config.electionMinNanos() / 2, shortNanos() / 2, nowNanos);
+        this.log = new RaftLogView(restored.firstIndex(), restored.lastIndex(), restored.terms());
+        this.durability = new DurabilityTracker(restored.hardState(), restored.lastIndex());
         this.term = restored.hardState().term();
         this.votedFor = restored.hardState().votedFor();
-        this.held = new HeldLog(log, durability, shortfall, restored.hardState());
+        this.held = new ElectionLogBounds(log, durability, missing, restored.hardState());
         this.handedHardState = restored.hardState();
         this.commitIndex = restored.appliedIndex();
         this.lastApplied = restored.appliedIndex();
         this.handedApplyIndex = restored.appliedIndex();
         this.electable = restored.electable();
-        this.announced = new RoleChange(Role.FOLLOWER, term, Optional.empty());
+        this.announced = new RoleChange(RaftRole.FOLLOWER, term, Optional.empty());
         this.disk = new DiskHealth(config);
-        this.patience = new Patience(config, nowNanos);
-        this.replicator = new Replicator(config, log, outbox, shortfall, patience);
-        this.changeRules = new ChangeRules(config, log, replicator, catchUp, shortfall);
-        this.successors = new Successors(config, log, replicator, disk);
-        this.configs = new ConfigHistory(restored.configs());
+        this.timeouts = new AdaptiveElectionTimeout(config, nowNanos);
+        this.replicator = new LogReplicator(config, log, outbox, missing, timeouts);
+        this.changeRules = new MembershipChangeValidator(config, log, replicator, catchUp, missing);
+        this.successors = new TransferTargetSelector(config, log, replicator, disk);
+        this.configs = new MembershipHistory(restored.configs());
         if (restored.appliedIndex() > restored.lastIndex()) {
             throw new InvariantViolation("state machine applied " + restored.appliedIndex() + " but the log ends at "
                     + restored.lastIndex());
@@ -169,12 +169,12 @@ public final class RaftCore {
         }
         configChanged = true;
         Membership membership = configs.current().get().membership();
-        takesPart = !membership.givesToAnother(config.self(), config.storeUuid());
-        voter = takesPart && membership.voter(config.self()).isPresent();
-        priority = membership.member(config.self()).map(Member::priority).orElse(Member.PRIORITY_DEFAULT);
+        participates = !membership.hasOtherStore(config.self(), config.storeUuid());
+        voter = participates && membership.voter(config.self()).isPresent();
+        priority = membership.member(config.self()).map(RaftMember::priority).orElse(RaftMember.PRIORITY_DEFAULT);
         ballot = ballotOf(membership);
-        replicator.reconfigure(membership, openSessions, role == Role.LEADER, nowNanos);
-        if (role == Role.LEADER) {
+        replicator.reconfigure(membership, openSessions, role == RaftRole.LEADER, nowNanos);
+        if (role == RaftRole.LEADER) {
             // A smaller majority may have been reached already (R46).
             advanceCommit();
             confirmReads();
@@ -188,21 +188,21 @@ public final class RaftCore {
      */
     public void tick(long nowNanos) {
         readClock(nowNanos);
-        if (!takesPart) {
+        if (!participates) {
             return;
         }
-        if (role == Role.LEADER) {
+        if (role == RaftRole.LEADER) {
             tickLeader();
         } else if (this.nowNanos - electionDeadlineNanos >= 0) {
             campaign();
-        } else if (role == Role.PRE_CANDIDATE || role == Role.CANDIDATE) {
-            askAgain();
+        } else if (role == RaftRole.PRE_CANDIDATE || role == RaftRole.CANDIDATE) {
+            retryVotes();
         }
     }
 
     /** Returns how long after the last input the driver may skip calling {@link #tick}; 0 if it needs every tick. */
-    public long restNanos() {
-        if (!takesPart) {
+    public long idleNanos() {
+        if (!participates) {
             return Long.MAX_VALUE;
         }
         return switch (role) {
@@ -212,9 +212,9 @@ public final class RaftCore {
         };
     }
 
-    public void receive(ReplicaId from, Message message, long nowNanos) {
+    public void receive(ReplicaId from, RaftMessage message, long nowNanos) {
         readClock(nowNanos);
-        if (!takesPart) {
+        if (!participates) {
             return;
         }
         // The sender may have joined in an entry that this log does not have yet, so messages from non-members are
@@ -223,15 +223,15 @@ public final class RaftCore {
         if (message instanceof AppendRequest m) {
             onAppend(from, m);
         } else if (message instanceof AppendResponse m) {
-            if (peer >= 0 && isAnswerToThisLeadership(m.term())) {
+            if (peer >= 0 && isCurrentResponse(m.term())) {
                 replicator.onAppendResponse(replicator.peers()[peer], m, this.nowNanos);
                 advanceCommit();
-                askTarget();
+                sendTimeoutNow();
             }
         } else if (message instanceof Heartbeat m) {
             onHeartbeat(from, m);
         } else if (message instanceof HeartbeatResponse m) {
-            if (peer >= 0 && isAnswerToThisLeadership(m.term())) {
+            if (peer >= 0 && isCurrentResponse(m.term())) {
                 replicator.onHeartbeatResponse(replicator.peers()[peer], m, this.nowNanos);
                 confirmReads();
             }
@@ -251,12 +251,12 @@ public final class RaftCore {
     }
 
     /** The core's immediate response to a proposal. */
-    public sealed interface Proposed {
-        record Accepted(long index, long term) implements Proposed {}
+    public sealed interface ProposalDecision {
+        record Accepted(long index, long term) implements ProposalDecision {}
 
-        record NotLeader(Optional<ReplicaId> leader) implements Proposed {}
+        record NotLeader(Optional<ReplicaId> leader) implements ProposalDecision {}
 
-        record Busy(String reason) implements Proposed {}
+        record Busy(String reason) implements ProposalDecision {}
     }
 
     /**
@@ -264,36 +264,36 @@ public final class RaftCore {
      *
      * @param type must be {@link EntryType#COMMAND}; only the core creates entries of other types
      */
-    public Proposed propose(EntryType type, ByteBuffer payload, int payloadCrc) {
+    public ProposalDecision propose(EntryType type, ByteBuffer payload, int payloadCrc) {
         if (type != EntryType.COMMAND) {
             throw new IllegalArgumentException("only commands are proposed, not " + type);
         }
-        if (role != Role.LEADER) {
-            return new Proposed.NotLeader(leader);
+        if (role != RaftRole.LEADER) {
+            return new ProposalDecision.NotLeader(leader);
         }
         if (transfer.isPresent() || !voter) {
             // The transfer target needs the whole log, so appends stop. The next leader accepts proposals soon.
-            return new Proposed.NotLeader(Optional.empty());
+            return new ProposalDecision.NotLeader(Optional.empty());
         }
-        long uncommittedBytes = log.bytesBehind(commitIndex);
-        int frameBytes = Entry.HEADER_BYTES + payload.remaining();
+        long uncommittedBytes = log.bytesAfter(commitIndex);
+        int frameBytes = LogEntry.HEADER_BYTES + payload.remaining();
         if (uncommittedBytes > 0 && uncommittedBytes + frameBytes > config.uncommittedBytesMax()) {
-            return new Proposed.Busy(uncommittedBytes + " bytes are not committed yet");
+            return new ProposalDecision.Busy(uncommittedBytes + " bytes are not committed yet");
         }
         long index = log.lastIndex() + 1;
-        log.append(Entry.of(index, term, type, payload, payloadCrc));
+        log.append(LogEntry.of(index, term, type, payload, payloadCrc));
         replicator.wake();
-        return new Proposed.Accepted(index, term);
+        return new ProposalDecision.Accepted(index, term);
     }
 
     /**
-     * Requests a read index. The result is returned as an {@link Effects.ReadReady} or in
-     * {@link Effects#readsFailed()}. The read fails immediately if this replica is not the leader.
+     * Requests a read index. The result is returned as an {@link RaftOutput.ReadReady} or in
+     * {@link RaftOutput#readsFailed()}. The read fails immediately if this replica is not the leader.
      *
      * @param context an identifier that is unique for each call
      */
     public void requestRead(long context) {
-        if (role != Role.LEADER || !reads.add(context)) {
+        if (role != RaftRole.LEADER || !reads.add(context)) {
             readsFailed.add(context);
         }
     }
@@ -301,14 +301,14 @@ public final class RaftCore {
     /** Reports that the write request with this sequence number and all earlier requests are durable. */
     public void persisted(long sequence) {
         durability.persisted(sequence, term);
-        if (role == Role.CANDIDATE && termIsDurable()) {
+        if (role == RaftRole.CANDIDATE && termIsDurable()) {
             vote();
             leadIfElected();
-        } else if (role == Role.LEADER) {
+        } else if (role == RaftRole.LEADER) {
             advanceCommit();
         }
-        held.forgetWhatIsHereAgain(term, commitIndex);
-        forgetOldEntries();
+        held.clearIfRestored(term, commitIndex);
+        evictOldEntries();
     }
 
     public void applied(long index) {
@@ -320,7 +320,7 @@ public final class RaftCore {
     }
 
     /**
-     * Reports the hash of a fully applied window of the log ({@link WindowHash}).
+     * Reports the hash of a fully applied window of the log ({@link AppliedEntryHasher}).
      *
      * @throws InvariantViolation if a leader reported a different hash for that window
      */
@@ -352,18 +352,18 @@ public final class RaftCore {
      */
     public void peerLost(ReplicaId peer, long nowNanos) {
         readClock(nowNanos);
-        if (takesPart && role == Role.FOLLOWER && isLeader(peer)) {
+        if (participates && role == RaftRole.FOLLOWER && isLeader(peer)) {
             forgetLeader(peer);
         }
     }
 
     /**
-     * Supplies the result of an {@link Effects.LogRead}. An empty list means that the read failed, which suspends
+     * Supplies the result of an {@link RaftOutput.LogRead}. An empty list means that the read failed, which suspends
      * replication to the peer (R22).
      */
-    public void logRead(ReplicaId peer, long session, List<Entry> entries) {
+    public void logRead(ReplicaId peer, long session, List<LogEntry> entries) {
         int position = replicator.find(peer);
-        if (position >= 0 && role == Role.LEADER) {
+        if (position >= 0 && role == RaftRole.LEADER) {
             replicator.onLogRead(replicator.peers()[position], session, entries, term, commitIndex, nowNanos);
         }
     }
@@ -409,13 +409,13 @@ public final class RaftCore {
      *
      * @param ranges the lost ranges, in ascending order
      */
-    public void damaged(List<LostRange> ranges) {
-        if (shortfall.installing()) {
+    public void damaged(List<LostEntryRange> ranges) {
+        if (missing.installing()) {
             return; // The log is being replaced. Remaining corruption is reported again.
         }
-        if (shortfall.damaged(ranges, durability.durableIndex())) {
-            electable(shortfall.isWhole());
-            if (role == Role.PRE_CANDIDATE || role == Role.CANDIDATE) {
+        if (missing.damaged(ranges, durability.durableIndex())) {
+            electable(missing.isIntact());
+            if (role == RaftRole.PRE_CANDIDATE || role == RaftRole.CANDIDATE) {
                 stepDown(); // It campaigned with a log that it no longer has.
             }
         }
@@ -428,8 +428,8 @@ public final class RaftCore {
      * @param completeFrom the index from which the local log has no trimmed or corrupt entries
      * @param neededFrom the lowest index that the state refers to; a leader also applies it to its peers
      */
-    public void holds(long completeFrom, long neededFrom) {
-        shortfall.holds(completeFrom, neededFrom);
+    public void setLogRange(long completeFrom, long neededFrom) {
+        missing.setLogRange(completeFrom, neededFrom);
     }
 
     /**
@@ -440,12 +440,12 @@ public final class RaftCore {
      * @param upToIndex the minimum index of the snapshot
      */
     public void needSnapshot(long upToIndex) {
-        shortfall.needSnapshot(upToIndex);
+        missing.needSnapshot(upToIndex);
         resign();
     }
 
     /** The action to take for a received snapshot. */
-    public enum Install {
+    public enum SnapshotAction {
         /** Discard the snapshot: it is not useful, or this replica is a leader or candidate (R26). */
         NO,
         /** Retry once the end of the log that the snapshot discards is durably recorded in the hard state. */
@@ -460,39 +460,43 @@ public final class RaftCore {
      * Decides how to install a complete and verified snapshot. Once the installation has started, this replica accepts
      * no entries until {@link #installed}, but continues to vote based on its log.
      */
-    public Install beginInstall(long index, long snapshotTerm) {
+    public SnapshotAction beginInstall(long index, long snapshotTerm) {
         boolean hasEntry = index <= commitIndex
                 || (index >= log.firstIndex() - 1
                         && index <= log.lastIndex()
-                        && !shortfall.isUnknown(index)
+                        && !missing.isUnknown(index)
                         && log.termAt(index) == snapshotTerm);
-        boolean useful = !hasEntry || (shortfall.isHelpedBy(index) && index >= log.firstIndex() - 1);
-        if (!useful || index < lastApplied || role != Role.FOLLOWER || snapshotTerm > term || shortfall.installing()) {
-            return Install.NO;
+        boolean useful = !hasEntry || (missing.isHelpedBy(index) && index >= log.firstIndex() - 1);
+        if (!useful
+                || index < lastApplied
+                || role != RaftRole.FOLLOWER
+                || snapshotTerm > term
+                || missing.installing()) {
+            return SnapshotAction.NO;
         }
         if (!termIsDurable()) {
-            return Install.NO; // A crash would leave a log with a term above that of the hard state (R5).
+            return SnapshotAction.NO; // A crash would leave a log with a term above that of the hard state (R5).
         }
         if (hasEntry && index > durability.durableIndex()) {
-            return Install.NO; // The state must not be ahead of the durable log (R41).
+            return SnapshotAction.NO; // The state must not be ahead of the durable log (R41).
         }
-        if (!hasEntry && held.mayHaveAcknowledgedBehind(index, snapshotTerm)) {
+        if (!hasEntry && held.mayHaveAckedAfter(index, snapshotTerm)) {
             held.rememberEnd();
             if (durability.durableHardState().reached().isBehind(held.reached())) {
-                return Install.NOT_YET;
+                return SnapshotAction.NOT_YET;
             }
         }
-        shortfall.installing(true);
-        return hasEntry ? Install.STATE_ONLY : Install.STATE_AND_LOG;
+        missing.installing(true);
+        return hasEntry ? SnapshotAction.STATE_ONLY : SnapshotAction.STATE_AND_LOG;
     }
 
     /** Reports that the snapshot has durably replaced the state, and the log is unchanged. */
     public void installedState(long index) {
-        if (!shortfall.installing() || index > log.lastIndex()) {
+        if (!missing.installing() || index > log.lastIndex()) {
             throw new InvariantViolation(
                     "installed a state of index " + index + " over a log up to " + log.lastIndex());
         }
-        shortfall.installed();
+        missing.installed();
         commitIndex = Math.max(commitIndex, index);
         lastApplied = index;
         handedApplyIndex = Math.max(handedApplyIndex, index);
@@ -500,16 +504,16 @@ public final class RaftCore {
     }
 
     /** Reports that the snapshot has durably replaced the state, and the log now starts after it. */
-    public void installed(long index, long snapshotTerm, Optional<ConfigAt> config) {
-        if (!shortfall.installing() || index <= commitIndex) {
+    public void installed(long index, long snapshotTerm, Optional<IndexedMembership> config) {
+        if (!missing.installing() || index <= commitIndex) {
             throw new InvariantViolation("installed a snapshot of index " + index + " at commit index " + commitIndex);
         }
-        shortfall.installed();
-        shortfall.damaged(List.of(), index);
+        missing.installed();
+        missing.damaged(List.of(), index);
         electable = true;
-        log.resetBehind(index, snapshotTerm);
+        log.resetAfter(index, snapshotTerm);
         verifiedIndex = Math.min(verifiedIndex, index);
-        durability.resetBehind(index);
+        durability.resetAfter(index);
         commitIndex = index;
         lastApplied = index;
         handedApplyIndex = index;
@@ -519,7 +523,7 @@ public final class RaftCore {
 
     /** Returns whether a snapshot is being installed. */
     public boolean installing() {
-        return shortfall.installing();
+        return missing.installing();
     }
 
     /** Reports that older entries were backfilled, so the log now starts at a lower index. */
@@ -532,16 +536,16 @@ public final class RaftCore {
      * entries, and adds any memberships among them. Must be called before {@link #damaged}, which may make this replica
      * electable.
      */
-    public void repaired(List<TermStart> terms, List<ConfigAt> memberships) {
-        if (shortfall.installing()) {
+    public void repaired(List<TermStart> terms, List<IndexedMembership> memberships) {
+        if (missing.installing()) {
             return; // The log on disk may already have been replaced.
         }
         long upTo = Math.min(commitIndex, durability.durableIndex());
-        log.learn(terms, upTo);
+        log.replaceTerms(terms, upTo);
         boolean changed = configs.learn(memberships, durability.durableIndex());
         configs.forgetBelow(lastApplied);
         if (changed) {
-            if (role == Role.PRE_CANDIDATE || role == Role.CANDIDATE) {
+            if (role == RaftRole.PRE_CANDIDATE || role == RaftRole.CANDIDATE) {
                 stepDown(); // The votes were counted for a different membership.
             }
             reconfigure();
@@ -549,8 +553,8 @@ public final class RaftCore {
     }
 
     /** Returns whether the log has no known corrupt entries. */
-    public boolean isWhole() {
-        return shortfall.isWhole();
+    public boolean isIntact() {
+        return missing.isIntact();
     }
 
     /** Reports that all entries below the index were trimmed. */
@@ -570,8 +574,8 @@ public final class RaftCore {
         if (configs.current().isPresent()) {
             throw new InvariantViolation("adopted twice");
         }
-        log.born();
-        durability.born();
+        log.bootstrapped();
+        durability.bootstrapped();
         configs.append(1, membership);
         reconfigure();
         resetElectionTimer();
@@ -579,7 +583,7 @@ public final class RaftCore {
 
     /** Steps down if this replica is the leader, and notifies the peers. Used, for example, before a planned stop. */
     public void resign() {
-        if (role != Role.LEADER) {
+        if (role != RaftRole.LEADER) {
             return;
         }
         for (PeerProgress peer : replicator.peers()) {
@@ -593,46 +597,46 @@ public final class RaftCore {
      * Starts a membership change, which takes effect immediately and is complete when its entry is committed. Rejects a
      * change that would risk safety (R49, R50), the quorum, or the last copy of an entry.
      */
-    public Decision changeMembership(MembershipChange change, long nowNanos) {
-        Decision judged = judge(change, nowNanos);
-        if (!(judged instanceof Decision.Allowed allowed)) {
+    public ChangeDecision changeMembership(MembershipChange change, long nowNanos) {
+        ChangeDecision judged = validate(change, nowNanos);
+        if (!(judged instanceof ChangeDecision.Allowed allowed)) {
             return judged;
         }
         Membership next = allowed.next();
         long index = log.lastIndex() + 1;
-        log.append(Entry.of(index, term, EntryType.CONFIG, next.encode()));
+        log.append(LogEntry.of(index, term, EntryType.CONFIG, next.encode()));
         configs.append(index, next);
         reconfigure();
-        return new Decision.Appended(index, term);
+        return new ChangeDecision.Appended(index, term);
     }
 
     /**
-     * Validates a change like {@link #changeMembership}, but changes nothing and returns {@link Decision.Allowed} on
+     * Validates a change like {@link #changeMembership}, but changes nothing and returns {@link ChangeDecision.Allowed} on
      * success. When validating its own removal, the leader does not count itself toward the quorum.
      */
-    public Decision judge(MembershipChange change, long nowNanos) {
+    public ChangeDecision validate(MembershipChange change, long nowNanos) {
         readClock(nowNanos);
-        if (role != Role.LEADER) {
-            return new Decision.NotLeader(leader);
+        if (role != RaftRole.LEADER) {
+            return new ChangeDecision.NotLeader(leader);
         }
         if (commitIndex < termFirstIndex) {
-            return refused(Reason.TERM_NOT_OPEN, "the leader has not committed anything in its term yet: try again");
+            return rejected(Reason.TERM_NOT_OPEN, "the leader has not committed anything in its term yet: try again");
         }
         if (configs.currentIndex() > commitIndex) {
-            return refused(
+            return rejected(
                     Reason.CHANGE_UNDER_WAY,
                     "the previous membership change, entry " + configs.currentIndex()
                             + ", is not committed yet: try again");
         }
         if (transfer.isPresent()) {
-            return refused(Reason.TRANSFER_UNDER_WAY, "a leadership transfer is in progress: try again");
+            return rejected(Reason.TRANSFER_UNDER_WAY, "a leadership transfer is in progress: try again");
         }
         Membership now = configs.current().orElseThrow().membership();
-        ChangeRules.Judged judged = changeRules.judge(change, now, this.nowNanos);
-        if (judged instanceof ChangeRules.Judged.Denied denied) {
-            return new Decision.Refused(denied.why());
+        MembershipChangeValidator.ValidationResult judged = changeRules.validate(change, now, this.nowNanos);
+        if (judged instanceof MembershipChangeValidator.ValidationResult.Denied denied) {
+            return new ChangeDecision.Rejected(denied.why());
         }
-        return new Decision.Allowed(((ChangeRules.Judged.Allowed) judged).next());
+        return new ChangeDecision.Allowed(((MembershipChangeValidator.ValidationResult.Allowed) judged).next());
     }
 
     /**
@@ -641,13 +645,13 @@ public final class RaftCore {
      *
      * @param to the target, or empty to select the best voter
      */
-    public Decision transferLeadership(Optional<ReplicaId> to, long nowNanos) {
+    public ChangeDecision transferLeadership(Optional<ReplicaId> to, long nowNanos) {
         readClock(nowNanos);
-        if (role != Role.LEADER) {
-            return new Decision.NotLeader(leader);
+        if (role != RaftRole.LEADER) {
+            return new ChangeDecision.NotLeader(leader);
         }
         if (transfer.isPresent()) {
-            return refused(
+            return rejected(
                     Reason.TRANSFER_UNDER_WAY,
                     "a leadership transfer to replica " + transfer.get().target()
                             + " is already in progress: try again");
@@ -655,31 +659,32 @@ public final class RaftCore {
         Optional<ReplicaId> target =
                 to.or(() -> successors.best(commitIndex, this.nowNanos).map(peer -> peer.id));
         if (target.isEmpty()) {
-            return refused(
+            return rejected(
                     Reason.NO_SUCCESSOR,
                     "no other voter is reachable, caught up and has a healthy disk: run 'argosy cluster"
                             + " status' for details");
         }
         if (target.get().equals(config.self())) {
-            return refused(
+            return rejected(
                     Reason.ALREADY_LEADER, "replica " + target.get() + " is already the leader: no change is needed");
         }
         int position = replicator.find(target.get());
         if (position < 0) {
-            return refused(
+            return rejected(
                     Reason.UNKNOWN_REPLICA,
                     "the group has no replica " + target.get() + ": 'argosy raft status' lists its replicas");
         }
-        Optional<Forbidden> unfit = successors.unfit(replicator.peers()[position], commitIndex, this.nowNanos);
+        Optional<ChangeRejection> unfit =
+                successors.checkEligible(replicator.peers()[position], commitIndex, this.nowNanos);
         if (unfit.isPresent()) {
-            return new Decision.Refused(unfit.get());
+            return new ChangeDecision.Rejected(unfit.get());
         }
         beginTransfer(target.get());
-        return new Decision.HandingOver(target.get());
+        return new ChangeDecision.TransferStarted(target.get());
     }
 
-    private static Decision refused(Reason reason, String text) {
-        return new Decision.Refused(new Forbidden(reason, text));
+    private static ChangeDecision rejected(Reason reason, String text) {
+        return new ChangeDecision.Rejected(new ChangeRejection(reason, text));
     }
 
     // --------------------------------------------------------------------------------------------------- effects
@@ -694,12 +699,12 @@ public final class RaftCore {
                 || configChanged
                 || replicator.hasLogReads()
                 || fetchSnapshot.isPresent()
-                || (role == Role.LEADER && (heartbeatDue || replicator.pumpDue() || canBeginReads()));
+                || (role == RaftRole.LEADER && (heartbeatDue || replicator.sendDue() || canBeginReads()));
     }
 
     /** Returns the work that has accumulated since the last call. */
-    public Effects takeEffects() {
-        if (role == Role.LEADER) {
+    public RaftOutput takeEffects() {
+        if (role == RaftRole.LEADER) {
             if (canBeginReads()) {
                 reads.begin(commitIndex);
                 heartbeatDue = true;
@@ -709,14 +714,14 @@ public final class RaftCore {
                 heartbeatDue = false;
                 replicator.sendHeartbeats(term, commitIndex, reads.lastRound(), divergence);
             }
-            if (replicator.pumpDue()) {
-                replicator.pump(term, commitIndex, nowNanos);
+            if (replicator.sendDue()) {
+                replicator.sendAppends(term, commitIndex, nowNanos);
             }
             if (departing) {
                 depart();
             }
         }
-        Optional<Persist> persist = needsPersist() ? Optional.of(persist()) : Optional.empty();
+        Optional<PersistRequest> persist = needsPersist() ? Optional.of(persist()) : Optional.empty();
         handedApplyIndex = applyIndex();
         Optional<RoleChange> roleChange = Optional.empty();
         if (roleChanged()) {
@@ -726,7 +731,7 @@ public final class RaftCore {
         Optional<ReplicaId> snapshotFrom = fetchSnapshot;
         fetchSnapshot = Optional.empty();
         requireOrder();
-        return new Effects(
+        return new RaftOutput(
                 persist,
                 outbox.takeNow(),
                 handedApplyIndex,
@@ -749,7 +754,7 @@ public final class RaftCore {
                 && handedApplyIndex <= durability.durableIndex()
                 && durability.durableIndex() <= log.lastIndex()
                 && log.lastTerm() <= term
-                && (role != Role.LEADER || durability.durableHardState().term() == term);
+                && (role != RaftRole.LEADER || durability.durableHardState().term() == term);
         if (!ordered) {
             throw new InvariantViolation("these do not agree: " + describe());
         }
@@ -762,17 +767,17 @@ public final class RaftCore {
                 + ".." + log.lastIndex() + " lastTerm=" + log.lastTerm() + " tailFirst=" + log.tailFirst()
                 + " durableIndex=" + durability.durableIndex() + " commitIndex=" + commitIndex + " handedApplyIndex="
                 + handedApplyIndex + " lastApplied=" + lastApplied + " termFirstIndex=" + termFirstIndex
-                + " electable=" + electable + " reached=" + held.reached() + " lost=" + shortfall.damaged()
+                + " electable=" + electable + " reached=" + held.reached() + " lost=" + missing.damaged()
                 + " diskSlow="
-                + disk.isSlow() + " diskFull=" + disk.isFull() + " installing=" + shortfall.installing()
-                + " transfer=" + handingOverTo() + " membership=" + configs.current();
+                + disk.isSlow() + " diskFull=" + disk.isFull() + " installing=" + missing.installing()
+                + " transfer=" + transferTarget() + " membership=" + configs.current();
     }
 
     private boolean needsPersist() {
-        return log.hasUnhanded() || outbox.hasAfterDurable() || hardStateChanged();
+        return log.hasUnsubmitted() || outbox.hasAfterDurable() || hardStateChanged();
     }
 
-    private Persist persist() {
+    private PersistRequest persist() {
         Optional<HardState> changed = Optional.empty();
         if (hardStateChanged()) {
             if (term < handedHardState.term()) {
@@ -787,10 +792,10 @@ public final class RaftCore {
             changed = Optional.of(handedHardState);
         }
         OptionalLong truncateFrom = log.takeTruncation();
-        List<Entry> entries = log.takeUnhanded();
+        List<LogEntry> entries = log.takeUnsubmitted();
         long sequence = durability.issue(handedHardState, log.lastIndex());
         long prevTerm = truncateFrom.isPresent() ? log.termAt(truncateFrom.getAsLong() - 1) : 0;
-        return new Persist(sequence, term, changed, truncateFrom, prevTerm, entries, outbox.takeAfterDurable());
+        return new PersistRequest(sequence, term, changed, truncateFrom, prevTerm, entries, outbox.takeAfterDurable());
     }
 
     private boolean hardStateChanged() {
@@ -801,7 +806,7 @@ public final class RaftCore {
 
     /** Returns the index up to which entries may be applied. The state must never be ahead of the durable log (R41). */
     private long applyIndex() {
-        if (shortfall.needsSnapshot()) {
+        if (missing.needsSnapshot()) {
             return handedApplyIndex;
         }
         return Math.max(handedApplyIndex, Math.min(commitIndex, durability.durableIndex()));
@@ -813,7 +818,7 @@ public final class RaftCore {
                 || !announced.leader().equals(leader);
     }
 
-    private Optional<ConfigAt> takeConfigChange() {
+    private Optional<IndexedMembership> takeConfigChange() {
         if (!configChanged) {
             return Optional.empty();
         }
@@ -841,7 +846,7 @@ public final class RaftCore {
 
     // --------------------------------------------------------------------------------------------------- queries
 
-    public Role role() {
+    public RaftRole role() {
         return role;
     }
 
@@ -854,7 +859,7 @@ public final class RaftCore {
     }
 
     /**
-     * Returns the commit index. {@link Effects#commitIndex()} may be lower, because it is capped at the durable index.
+     * Returns the commit index. {@link RaftOutput#commitIndex()} may be lower, because it is capped at the durable index.
      */
     public long commitIndex() {
         return commitIndex;
@@ -870,7 +875,7 @@ public final class RaftCore {
     }
 
     /** Returns the entry if it is still in memory. */
-    public Optional<Entry> cached(long index) {
+    public Optional<LogEntry> cached(long index) {
         return index < log.tailFirst() || index > log.lastIndex() ? Optional.empty() : Optional.of(log.get(index));
     }
 
@@ -880,18 +885,18 @@ public final class RaftCore {
     }
 
     /** Returns the membership in effect, whether committed or not; empty while the store belongs to no group. */
-    public Optional<ConfigAt> membership() {
+    public Optional<IndexedMembership> membership() {
         return configs.current();
     }
 
     /** Returns the membership in effect at an index that is at least the last applied index (R25). */
-    public Optional<ConfigAt> membershipAt(long index) {
+    public Optional<IndexedMembership> membershipAt(long index) {
         return configs.at(index);
     }
 
     /** Returns the target of the leadership transfer in progress. */
-    public Optional<ReplicaId> handingOverTo() {
-        return transfer.map(TransferProgress::target);
+    public Optional<ReplicaId> transferTarget() {
+        return transfer.map(LeadershipTransfer::target);
     }
 
     // ------------------------------------------------------------------------------------------------- elections
@@ -903,23 +908,23 @@ public final class RaftCore {
             return;
         }
         // A pre-vote changes no state, so a replica that cannot win does not raise its term (Raft dissertation, 9.6).
-        role = Role.PRE_CANDIDATE;
+        role = RaftRole.PRE_CANDIDATE;
         openBallot();
         vote();
         electionDeadlineNanos = nowNanos + (retriesFast() ? shortNanos() : randomElectionNanos());
         if (ballot.won() || ballot.nobodyHasMore()) {
-            campaignForReal(false);
+            startElection(false);
             return;
         }
-        boolean hollow = shortfall.letsOthersLead(nowNanos, 2 * config.electionMaxNanos());
+        boolean hollow = missing.letsOthersLead(nowNanos, 2 * config.electionMaxNanos());
         LogEnd end = held.offeredEnd(commitIndex);
-        ask(new VoteRequest(term + 1, end.index(), end.term(), true, false, retriesFast(), hollow));
+        requestVotes(new VoteRequest(term + 1, end.index(), end.term(), true, false, retriesFast(), hollow));
     }
 
     /** Sends the request to all voters. A real vote request waits until the term and the own vote are durable (R1). */
-    private void ask(VoteRequest request) {
-        asked = Optional.of(request);
-        askAgainDueNanos = nowNanos + config.heartbeatNanos();
+    private void requestVotes(VoteRequest request) {
+        voteRequest = Optional.of(request);
+        voteRetryNanos = nowNanos + config.heartbeatNanos();
         for (PeerProgress peer : replicator.peers()) {
             if (peer.voter && request.preVote()) {
                 outbox.now(peer.id, request);
@@ -933,41 +938,41 @@ public final class RaftCore {
      * Resends the vote request to the voters that have not responded. On a lossy network, a candidate that needs every
      * remaining voter would rarely win with one request per campaign (Raft paper, 5.5).
      */
-    private void askAgain() {
-        if (asked.isEmpty()
-                || nowNanos - askAgainDueNanos < 0
+    private void retryVotes() {
+        if (voteRequest.isEmpty()
+                || nowNanos - voteRetryNanos < 0
                 || !mayCampaign()
-                || (role == Role.CANDIDATE && !termIsDurable())) {
+                || (role == RaftRole.CANDIDATE && !termIsDurable())) {
             return;
         }
-        askAgainDueNanos = nowNanos + config.heartbeatNanos();
-        if (role == Role.CANDIDATE && ballot.nobodyHasMore()) {
+        voteRetryNanos = nowNanos + config.heartbeatNanos();
+        if (role == RaftRole.CANDIDATE && ballot.nobodyHasMore()) {
             askToGiveUp();
             return;
         }
         for (PeerProgress peer : replicator.peers()) {
             if (peer.voter && ballot.waitsFor(peer.id)) {
-                outbox.now(peer.id, asked.get());
+                outbox.now(peer.id, voteRequest.get());
             }
         }
     }
 
-    private void campaignForReal(boolean transfer) {
+    private void startElection(boolean transfer) {
         adoptTerm(term + 1);
         votedFor = Optional.of(config.self());
-        role = Role.CANDIDATE;
+        role = RaftRole.CANDIDATE;
         leader = Optional.empty();
         openBallot();
         electionDeadlineNanos =
                 nowNanos + (retriesFast() ? 5 * shortNanos() + randomUpTo(5 * shortNanos()) : randomElectionNanos());
         LogEnd end = held.offeredEnd(commitIndex);
-        ask(new VoteRequest(term, end.index(), end.term(), false, transfer, retriesFast(), false));
+        requestVotes(new VoteRequest(term, end.index(), end.term(), false, transfer, retriesFast(), false));
     }
 
     private boolean mayCampaign() {
-        boolean hasLog = electable || (!shortfall.isWhole() && shortfall.firstLostBehind(0) > commitIndex);
-        boolean fit = hasLog && !disk.isSlow() && !shortfall.installing() && !shortfall.needsSnapshot();
-        return takesPart && fit && (voter || isVoterUntilCommitted());
+        boolean hasLog = electable || (!missing.isIntact() && missing.firstLostAfter(0) > commitIndex);
+        boolean fit = hasLog && !disk.isSlow() && !missing.installing() && !missing.needsSnapshot();
+        return participates && fit && (voter || isVoterUntilCommitted());
     }
 
     /**
@@ -980,20 +985,20 @@ public final class RaftCore {
 
     /** Starts a new vote count, ignoring memberships in the part of the log that this replica would discard. */
     private void openBallot() {
-        Optional<ConfigAt> inForce =
+        Optional<IndexedMembership> inForce =
                 configs.at(held.offeredEnd(commitIndex).index()).or(configs::current);
         ballot = ballotOf(inForce.orElseThrow().membership());
     }
 
-    private static Ballot ballotOf(Membership membership) {
-        return new Ballot(membership.voters().stream().map(Member::id).collect(Collectors.toSet()));
+    private static VoteTally ballotOf(Membership membership) {
+        return new VoteTally(membership.voters().stream().map(RaftMember::id).collect(Collectors.toSet()));
     }
 
     /** Votes for itself by the same rule as for others: not if it has lost entries that it may have acknowledged. */
     private void vote() {
         if (held.hasLostNothing(commitIndex)) {
             ballot.grant(config.self());
-        } else if (held.hasLostWhatGoesBeyond(held.offeredEnd(commitIndex), commitIndex)) {
+        } else if (held.hasDoubtfulAfter(held.offeredEnd(commitIndex), commitIndex)) {
             ballot.lostMore(config.self());
         }
     }
@@ -1015,7 +1020,7 @@ public final class RaftCore {
 
     /** Truncates the log at its first lost uncommitted entry. Called just before this replica becomes the leader. */
     private void giveUpLostEntries() {
-        long lost = shortfall.firstLostBehind(commitIndex);
+        long lost = missing.firstLostAfter(commitIndex);
         if (lost == 0) {
             return;
         }
@@ -1030,7 +1035,7 @@ public final class RaftCore {
         log.truncateFrom(index);
         verifiedIndex = Math.min(verifiedIndex, index - 1);
         durability.truncated(index);
-        electable |= shortfall.truncateFrom(index);
+        electable |= missing.truncateFrom(index);
         if (configs.truncateFrom(membershipsFrom)) {
             reconfigure();
         }
@@ -1044,7 +1049,7 @@ public final class RaftCore {
      * that lost the commit index, because the previous membership was committed before the change was appended (R50).
      */
     private boolean isVoterUntilCommitted() {
-        Optional<ConfigAt> before = configs.at(configs.currentIndex() - 1);
+        Optional<IndexedMembership> before = configs.at(configs.currentIndex() - 1);
         return before.isPresent()
                 && configs.currentIndex() > commitIndex
                 && before.get()
@@ -1056,23 +1061,23 @@ public final class RaftCore {
 
     private void onVoteRequest(ReplicaId from, VoteRequest m) {
         if (m.term() < term || (m.preVote() && m.term() == term)) {
-            refuse(from, m, Refusal.STALE_TERM);
+            reject(from, m, VoteRejection.STALE_TERM);
         } else if (wasRemoved(from)) {
-            refuse(from, m, Refusal.UNKNOWN_MEMBER);
+            reject(from, m, VoteRejection.UNKNOWN_MEMBER);
         } else if (!m.transfer() && leaderIsAlive(m)) {
             // The term is not adopted, so a partitioned replica cannot depose a leader that others can reach (R12).
-            refuse(from, m, Refusal.LEADER_ALIVE);
+            reject(from, m, VoteRejection.LEADER_ALIVE);
         } else if (m.preVote()) {
             if (candidateLogIsBehind(m)) {
-                refuse(from, m, reasonWhyBehind(m));
+                reject(from, m, reasonWhyBehind(m));
                 campaignInsteadOf(m);
             } else if (m.hollow() && leadsBetterThan(m)) {
-                refuse(from, m, Refusal.CANDIDATE_HOLLOW);
-                if (role == Role.FOLLOWER) {
+                reject(from, m, VoteRejection.CANDIDATE_HOLLOW);
+                if (role == RaftRole.FOLLOWER) {
                     campaign();
                 }
             } else {
-                outbox.now(from, new VoteResponse(m.term(), true, true, Refusal.NONE));
+                outbox.now(from, new VoteResponse(m.term(), true, true, VoteRejection.NONE));
                 waitForFastCandidate(from, m);
             }
         } else {
@@ -1084,24 +1089,24 @@ public final class RaftCore {
     private boolean leadsBetterThan(VoteRequest m) {
         return mayCampaign()
                 && held.hasLostNothing(commitIndex)
-                && !shortfall.isHollow()
+                && !missing.isBackfilling()
                 && log.lastTerm() == m.lastTerm()
                 && log.lastIndex() == m.lastIndex();
     }
 
     private void onRealVoteRequest(ReplicaId from, VoteRequest m) {
         if (m.term() > term) {
-            follow(m.term(), Optional.empty()); // Adopted even if the vote is refused below (R8).
+            becomeFollower(m.term(), Optional.empty()); // Adopted even if the vote is refused below (R8).
         }
         boolean free = votedFor.isEmpty() || votedFor.get().equals(from); // A retry is granted again (R6).
         if (!free) {
-            refuse(from, m, Refusal.ALREADY_VOTED);
-        } else if (candidateLogIsBehind(m) && !(m.givesUp() && held.hasLostWhatGoesBeyond(m.end(), commitIndex))) {
-            refuse(from, m, reasonWhyBehind(m));
+            reject(from, m, VoteRejection.ALREADY_VOTED);
+        } else if (candidateLogIsBehind(m) && !(m.givesUp() && held.hasDoubtfulAfter(m.end(), commitIndex))) {
+            reject(from, m, reasonWhyBehind(m));
         } else {
             votedFor = Optional.of(from);
             resetElectionTimer();
-            whenTermIsDurable(from, new VoteResponse(term, true, false, Refusal.NONE));
+            whenTermIsDurable(from, new VoteResponse(term, true, false, VoteRejection.NONE));
         }
     }
 
@@ -1110,13 +1115,13 @@ public final class RaftCore {
      * still be needed.
      */
     private boolean wasRemoved(ReplicaId candidate) {
-        Optional<ConfigAt> current = configs.current();
+        Optional<IndexedMembership> current = configs.current();
         return current.isPresent()
                 && current.get().index() <= commitIndex
                 && current.get().membership().isRetired(candidate);
     }
 
-    private void refuse(ReplicaId to, VoteRequest m, Refusal refusal) {
+    private void reject(ReplicaId to, VoteRequest m, VoteRejection refusal) {
         whenTermIsDurable(to, new VoteResponse(term, false, m.preVote(), refusal));
     }
 
@@ -1125,8 +1130,8 @@ public final class RaftCore {
         return m.end().isBehind(held.end());
     }
 
-    private Refusal reasonWhyBehind(VoteRequest m) {
-        return held.hasLostWhatGoesBeyond(m.end(), commitIndex) ? Refusal.LOST_MORE : Refusal.LOG_BEHIND;
+    private VoteRejection reasonWhyBehind(VoteRequest m) {
+        return held.hasDoubtfulAfter(m.end(), commitIndex) ? VoteRejection.LOST_MORE : VoteRejection.LOG_BEHIND;
     }
 
     /**
@@ -1135,12 +1140,12 @@ public final class RaftCore {
      * replica's connection may not have reported the failure yet.
      */
     private boolean leaderIsAlive(VoteRequest m) {
-        if (role == Role.LEADER) {
+        if (role == RaftRole.LEADER) {
             return true;
         }
         long spanNanos = m.leaderLost()
                 ? config.electionMinNanos() / 2
-                : patience.stretched(config.electionMinNanos(), nowNanos);
+                : timeouts.stretched(config.electionMinNanos(), nowNanos);
         return leader.isPresent() && nowNanos - leaderHeardNanos < spanNanos;
     }
 
@@ -1148,24 +1153,24 @@ public final class RaftCore {
         // Ignore responses to an earlier round. The term identifies the round of a granted pre-vote and of any vote
         // response.
         boolean late = m.preVote() ? m.granted() && m.term() != term + 1 : m.term() < term;
-        if (m.preVote() == (role == Role.PRE_CANDIDATE) && !late) {
+        if (m.preVote() == (role == RaftRole.PRE_CANDIDATE) && !late) {
             ballot.answered(from);
         }
         if (!m.granted()) {
             // A higher term makes this replica follow; it is never a grant (R7).
             if (m.term() > term) {
-                follow(m.term(), Optional.empty());
-            } else if (m.refusal() == Refusal.LOST_MORE) {
+                becomeFollower(m.term(), Optional.empty());
+            } else if (m.refusal() == VoteRejection.LOST_MORE) {
                 onLostMore(from, m);
             }
             return;
         }
-        if (m.preVote() && role == Role.PRE_CANDIDATE && m.term() == term + 1) {
+        if (m.preVote() && role == RaftRole.PRE_CANDIDATE && m.term() == term + 1) {
             ballot.grant(from);
             if (ballot.won() || ballot.nobodyHasMore()) {
-                campaignForReal(false);
+                startElection(false);
             }
-        } else if (!m.preVote() && role == Role.CANDIDATE && m.term() == term) {
+        } else if (!m.preVote() && role == RaftRole.CANDIDATE && m.term() == term) {
             ballot.grant(from);
             leadIfElected();
         }
@@ -1173,12 +1178,12 @@ public final class RaftCore {
 
     /** Counts a LOST_MORE rejection. It carries the voter's own term, which here is at most the candidate's term. */
     private void onLostMore(ReplicaId from, VoteResponse m) {
-        if (m.preVote() && role == Role.PRE_CANDIDATE) {
+        if (m.preVote() && role == RaftRole.PRE_CANDIDATE) {
             ballot.lostMore(from);
             if (ballot.nobodyHasMore()) {
-                campaignForReal(false);
+                startElection(false);
             }
-        } else if (!m.preVote() && role == Role.CANDIDATE && m.term() == term) {
+        } else if (!m.preVote() && role == RaftRole.CANDIDATE && m.term() == term) {
             ballot.lostMore(from);
             leadIfElected();
         }
@@ -1192,14 +1197,14 @@ public final class RaftCore {
             return;
         }
         giveUpLostEntries();
-        role = Role.LEADER;
+        role = RaftRole.LEADER;
         leader = Optional.of(config.self());
         leaderLost = false;
         replicator.begin(nowNanos);
         catchUp.begin(log.lastIndex(), nowNanos);
         // Entries of older terms commit only together with an entry of this term, so append a no-op now (R14, R15).
         termFirstIndex = log.lastIndex() + 1;
-        log.append(Entry.of(termFirstIndex, term, EntryType.NOOP, ByteBuffer.allocate(0)));
+        log.append(LogEntry.of(termFirstIndex, term, EntryType.NOOP, ByteBuffer.allocate(0)));
         heartbeatDue = true;
         heartbeatDueNanos = nowNanos + config.heartbeatNanos();
         betterLeaderDueNanos = nowNanos + 2 * config.electionMaxNanos();
@@ -1243,7 +1248,7 @@ public final class RaftCore {
 
     /** Campaigns immediately during a fast election, because this log is more up to date than the candidate's. */
     private void campaignInsteadOf(VoteRequest m) {
-        if (m.leaderLost() && retriesFast() && role == Role.FOLLOWER) {
+        if (m.leaderLost() && retriesFast() && role == RaftRole.FOLLOWER) {
             campaign();
         }
     }
@@ -1258,13 +1263,13 @@ public final class RaftCore {
             return;
         }
         int position = replicator.find(candidate);
-        if (role == Role.PRE_CANDIDATE
+        if (role == RaftRole.PRE_CANDIDATE
                 && m.leaderLost()
                 && position >= 0
                 && campaignsBefore(replicator.peers()[position])) {
-            role = Role.FOLLOWER;
+            role = RaftRole.FOLLOWER;
         }
-        if (role == Role.FOLLOWER) {
+        if (role == RaftRole.FOLLOWER) {
             long waitNanos = 5 * shortNanos() + randomUpTo(shortNanos());
             if (electionDeadlineNanos - nowNanos < waitNanos) {
                 electionDeadlineNanos = nowNanos + waitNanos;
@@ -1274,19 +1279,19 @@ public final class RaftCore {
 
     private void onLeaderResigned(ReplicaId from, LeaderResigned m) {
         if (m.term() > term) {
-            follow(m.term(), Optional.empty());
-        } else if (m.term() == term && role == Role.FOLLOWER && isLeader(from)) {
+            becomeFollower(m.term(), Optional.empty());
+        } else if (m.term() == term && role == RaftRole.FOLLOWER && isLeader(from)) {
             forgetLeader(from);
         }
     }
 
     private void onTimeoutNow(ReplicaId from, TimeoutNow m) {
         if (m.term() == term
-                && role == Role.FOLLOWER
+                && role == RaftRole.FOLLOWER
                 && isLeader(from)
                 && mayCampaign()
                 && held.hasLostNothing(commitIndex)) {
-            campaignForReal(true);
+            startElection(true);
         }
     }
 
@@ -1294,20 +1299,20 @@ public final class RaftCore {
 
     private void onAppend(ReplicaId from, AppendRequest m) {
         if (m.term() < term) {
-            refuseOldLeader(from, m);
+            rejectOldLeader(from, m);
             return;
         }
-        hearLeader(from, m.term());
-        if (shortfall.installing()) {
+        onLeaderMessage(from, m.term());
+        if (missing.installing()) {
             return;
         }
-        Gap gap = held.gap(m, commitIndex, nowNanos, 2 * config.electionMaxNanos());
+        LostTermGap gap = held.gap(m, commitIndex, nowNanos, 2 * config.electionMaxNanos());
         if (m.prevIndex() > log.lastIndex() || gap.hidesPrevious() || conflicts(m.prevIndex(), m.prevTerm())) {
-            refuse(from, m, gap);
+            reject(from, m, gap);
             return;
         }
         requireCommittedMatch(from, m.prevIndex(), m.prevTerm());
-        held.noteBeingBroughtUp(m, term);
+        held.noteResendTarget(m, term);
         appendMissing(from, m, gap.isReplaced());
         long verified = m.prevIndex() + m.entries().size();
         acknowledge(from, m, verified);
@@ -1316,21 +1321,21 @@ public final class RaftCore {
     }
 
     /** Sends a deposed leader the newer term, so that it steps down (R9). Session 0 matches no open stream. */
-    private void refuseOldLeader(ReplicaId from, AppendRequest m) {
+    private void rejectOldLeader(ReplicaId from, AppendRequest m) {
         whenTermIsDurable(
-                from, new AppendResponse(term, 0, true, m.prevIndex(), 0, 0, lastApplied, disk.speaksAgainstLeading()));
+                from, new AppendResponse(term, 0, true, m.prevIndex(), 0, 0, lastApplied, disk.isSlowOrFull()));
     }
 
     /** Rejects an append that does not match this log, with a hint of the index at which the leader should retry. */
-    private void refuse(ReplicaId from, AppendRequest m, Gap gap) {
+    private void reject(ReplicaId from, AppendRequest m, LostTermGap gap) {
         long prev = m.prevIndex();
         // Committed entries cannot conflict, so the search for the conflict ends at the commit index.
         long hint = log.lastIndexWithTermAtMost(Math.min(prev - 1, log.lastIndex()), m.prevTerm());
         hint = Math.max(gap.before(hint), Math.min(commitIndex, prev - 1));
         long hintTerm = log.isUnknownFront(hint) ? m.term() : log.termAt(hint);
-        held.refused(m.session(), prev);
-        AppendResponse refusal = new AppendResponse(
-                term, m.session(), true, prev, hintTerm, hint, lastApplied, disk.speaksAgainstLeading());
+        held.recordRejection(m.session(), prev);
+        AppendResponse refusal =
+                new AppendResponse(term, m.session(), true, prev, hintTerm, hint, lastApplied, disk.isSlowOrFull());
         if (m.acknowledged()) {
             rememberLoss(from, new LogEnd(m.prevTerm(), prev));
             outbox.afterDurable(from, refusal);
@@ -1343,9 +1348,9 @@ public final class RaftCore {
     private void acknowledge(ReplicaId from, AppendRequest m, long verified) {
         // The leader has all committed entries. Reporting them saves it from probing entry by entry after a snapshot.
         long same = Math.max(verified, Math.min(commitIndex, durability.durableIndex()));
-        long claimed = shortfall.claimable(same, commitIndex);
+        long claimed = missing.ackableIndex(same, commitIndex);
         AppendResponse response =
-                new AppendResponse(term, m.session(), false, claimed, 0, 0, lastApplied, disk.speaksAgainstLeading());
+                new AppendResponse(term, m.session(), false, claimed, 0, 0, lastApplied, disk.isSlowOrFull());
         if (durability.durableIndex() >= claimed) {
             whenTermIsDurable(from, response);
         } else {
@@ -1371,20 +1376,20 @@ public final class RaftCore {
      */
     private void appendMissing(ReplicaId from, AppendRequest m, boolean replacesUnknown) {
         long prev = m.prevIndex();
-        List<Entry> entries = m.entries();
+        List<LogEntry> entries = m.entries();
         int count = entries.size();
         boolean reconfigured = false;
         int i = 0;
         for (; i < count; i++) {
             long index = prev + 1 + i;
-            Entry entry = entries.get(i);
+            LogEntry entry = entries.get(i);
             if (entry.index() != index) {
                 throw new InvariantViolation("entry " + i + " after index " + prev + " from " + from + " is " + entry);
             }
             if (index > log.lastIndex()) {
                 break;
             }
-            if (shortfall.isUnknown(index) && held.mayBeOfTerm(index, entry.term())) {
+            if (missing.isUnknown(index) && held.mayBeOfTerm(index, entry.term())) {
                 if (index <= commitIndex || !replacesUnknown) {
                     continue;
                 }
@@ -1406,7 +1411,7 @@ public final class RaftCore {
             }
         }
         for (; i < count; i++) {
-            Entry entry = entries.get(i);
+            LogEntry entry = entries.get(i);
             log.append(entry);
             if (entry.type() == EntryType.CONFIG
                     && (entry.index() > 1 || configs.current().isEmpty())) {
@@ -1433,16 +1438,15 @@ public final class RaftCore {
         if (m.term() < term) {
             whenTermIsDurable(
                     from,
-                    new HeartbeatResponse(
-                            term, 0, 0, 0, lastApplied, disk.speaksAgainstLeading(), shortfall.completeFrom()));
+                    new HeartbeatResponse(term, 0, 0, 0, lastApplied, disk.isSlowOrFull(), missing.completeFrom()));
             return;
         }
-        hearLeader(from, m.term());
+        onLeaderMessage(from, m.term());
         long prev = m.prevIndex();
         boolean needed = prev > log.lastIndex()
                 || conflicts(prev, m.prevTerm())
-                || (prev > commitIndex && shortfall.isUnknown(prev));
-        if (needed && !shortfall.installing()) {
+                || (prev > commitIndex && missing.isUnknown(prev));
+        if (needed && !missing.installing()) {
             fetchSnapshot = Optional.of(from);
         }
     }
@@ -1451,14 +1455,13 @@ public final class RaftCore {
         if (m.term() < term) {
             whenTermIsDurable(
                     from,
-                    new HeartbeatResponse(
-                            term, 0, 0, 0, lastApplied, disk.speaksAgainstLeading(), shortfall.completeFrom()));
+                    new HeartbeatResponse(term, 0, 0, 0, lastApplied, disk.isSlowOrFull(), missing.completeFrom()));
             return;
         }
-        hearLeader(from, m.term());
-        divergence.told(from, m.windowEnd(), m.windowHash());
+        onLeaderMessage(from, m.term());
+        divergence.onLeaderHash(from, m.windowEnd(), m.windowHash());
         commitVerified(m.commitIndex());
-        if (shortfall.needsSnapshot() && !shortfall.installing()) {
+        if (missing.needsSnapshot() && !missing.installing()) {
             fetchSnapshot = Optional.of(from);
         }
         outbox.now(
@@ -1469,8 +1472,8 @@ public final class RaftCore {
                         m.session(),
                         durability.durableIndex(),
                         lastApplied,
-                        disk.speaksAgainstLeading(),
-                        shortfall.completeFrom()));
+                        disk.isSlowOrFull(),
+                        missing.completeFrom()));
     }
 
     /**
@@ -1479,25 +1482,25 @@ public final class RaftCore {
      */
     private void commitVerified(long leaderCommitIndex) {
         // The snapshot being installed was chosen based on the commit index at its arrival, which must not change.
-        if (!shortfall.installing()) {
+        if (!missing.installing()) {
             commitTo(Math.min(leaderCommitIndex, verifiedIndex));
         }
     }
 
-    private void hearLeader(ReplicaId from, long leaderTerm) {
-        if (leaderTerm == term && (role == Role.LEADER || (leader.isPresent() && !isLeader(from)))) {
+    private void onLeaderMessage(ReplicaId from, long leaderTerm) {
+        if (leaderTerm == term && (role == RaftRole.LEADER || (leader.isPresent() && !isLeader(from)))) {
             throw new InvariantViolation("two leaders in term " + term + ": " + from + " and " + leader.orElseThrow());
         }
-        if (leaderTerm > term || role != Role.FOLLOWER || leader.isEmpty()) {
-            follow(leaderTerm, Optional.of(from));
+        if (leaderTerm > term || role != RaftRole.FOLLOWER || leader.isEmpty()) {
+            becomeFollower(leaderTerm, Optional.of(from));
         }
         leaderLost = false;
         if (leaderHeardTerm == term) {
-            patience.silenceEnded(nowNanos - leaderHeardNanos, nowNanos);
+            timeouts.recordGap(nowNanos - leaderHeardNanos, nowNanos);
         }
         leaderHeardTerm = term;
         leaderHeardNanos = nowNanos;
-        shortfall.leaderHeard();
+        missing.leaderHeard();
         resetElectionTimer();
     }
 
@@ -1510,8 +1513,8 @@ public final class RaftCore {
         }
         boolean configCommitted = commitIndex < configs.currentIndex() && index >= configs.currentIndex();
         commitIndex = index;
-        forgetOldEntries();
-        if (configCommitted && role == Role.LEADER) {
+        evictOldEntries();
+        if (configCommitted && role == RaftRole.LEADER) {
             // Keep replicating for a while, so that a removed replica learns that its removal is committed. If the
             // leader removed itself, the heartbeat informs the others.
             replicator.leaveAt(nowNanos + config.electionMaxNanos());
@@ -1523,7 +1526,7 @@ public final class RaftCore {
     // ------------------------------------------------------------------------------------------------- the leader
 
     private void tickLeader() {
-        if (!replicator.heardFromMajority(nowNanos, patience.stretched(config.electionMaxNanos(), nowNanos))) {
+        if (!replicator.heardFromMajority(nowNanos, timeouts.stretched(config.electionMaxNanos(), nowNanos))) {
             // CheckQuorum: the others may have elected another leader, and proposals here cannot commit.
             stepDown();
             return;
@@ -1532,22 +1535,22 @@ public final class RaftCore {
             heartbeatDueNanos = nowNanos + config.heartbeatNanos();
             heartbeatDue = true;
             replicator.retry(nowNanos);
-            transfer.ifPresent(TransferProgress::askAgain);
-            askTarget();
+            transfer.ifPresent(LeadershipTransfer::allowResend);
+            sendTimeoutNow();
         }
         catchUp.tick(log.lastIndex(), nowNanos);
-        replicator.dropLeft(nowNanos);
-        if (transfer.isPresent() && transfer.get().isOver(nowNanos)) {
+        replicator.dropRemoved(nowNanos);
+        if (transfer.isPresent() && transfer.get().isExpired(nowNanos)) {
             transfer = Optional.empty();
         }
-        handToBetter();
+        transferIfBetter();
     }
 
     /**
      * Transfers leadership if a better leader is eligible: a replica with a higher priority, a complete log while this
      * one is backfilling, or free space while this disk is full. Checks periodically, and backs off after an attempt.
      */
-    private void handToBetter() {
+    private void transferIfBetter() {
         if (nowNanos - betterLeaderDueNanos < 0 || transfer.isPresent() || configs.currentIndex() > commitIndex) {
             return;
         }
@@ -1561,21 +1564,21 @@ public final class RaftCore {
 
     private boolean leadsBetter(PeerProgress peer) {
         boolean hasRoom = disk.staysFull(nowNanos) && !peer.diskSlow;
-        return (peer.priority > priority && !peer.diskSlow) || shortfall.isHollow() || hasRoom;
+        return (peer.priority > priority && !peer.diskSlow) || missing.isBackfilling() || hasRoom;
     }
 
     private void beginTransfer(ReplicaId target) {
-        transfer = Optional.of(new TransferProgress(target, nowNanos + config.electionMinNanos()));
-        askTarget();
+        transfer = Optional.of(new LeadershipTransfer(target, nowNanos + config.electionMinNanos()));
+        sendTimeoutNow();
     }
 
     /** Sends TimeoutNow to the transfer target once the target has the whole log. */
-    private void askTarget() {
-        if (role != Role.LEADER || transfer.isEmpty()) {
+    private void sendTimeoutNow() {
+        if (role != RaftRole.LEADER || transfer.isEmpty()) {
             return;
         }
         int position = replicator.find(transfer.get().target());
-        if (position >= 0 && transfer.get().shallAsk(replicator.peers()[position].matchIndex, log.lastIndex())) {
+        if (position >= 0 && transfer.get().shouldSend(replicator.peers()[position].matchIndex, log.lastIndex())) {
             outbox.now(transfer.get().target(), new TimeoutNow(term));
         }
     }
@@ -1587,18 +1590,18 @@ public final class RaftCore {
     }
 
     /** Returns whether a response belongs to this leader's term (R19). A higher term makes this replica a follower. */
-    private boolean isAnswerToThisLeadership(long answerTerm) {
+    private boolean isCurrentResponse(long answerTerm) {
         if (answerTerm > term) {
-            follow(answerTerm, Optional.empty());
+            becomeFollower(answerTerm, Optional.empty());
         }
-        return role == Role.LEADER && answerTerm == term;
+        return role == RaftRole.LEADER && answerTerm == term;
     }
 
     private void advanceCommit() {
-        long claimed = shortfall.claimable(durability.durableIndex(), commitIndex);
+        long claimed = missing.ackableIndex(durability.durableIndex(), commitIndex);
         long copied = replicator.majorityMatch(claimed);
         // Only entries of the current term commit by counting replicas; older entries commit with them (R14, figure 8).
-        if (role == Role.LEADER && copied >= termFirstIndex) {
+        if (role == RaftRole.LEADER && copied >= termFirstIndex) {
             commitTo(copied);
         }
     }
@@ -1617,26 +1620,26 @@ public final class RaftCore {
     // ---------------------------------------------------------------------------------------------------- helpers
 
     /** Becomes a follower in the given term, which is the current term or a higher one. */
-    private void follow(long newTerm, Optional<ReplicaId> newLeader) {
+    private void becomeFollower(long newTerm, Optional<ReplicaId> newLeader) {
         if (newTerm > term) {
             adoptTerm(newTerm);
             resetElectionTimer();
         }
         endLeadership();
-        role = Role.FOLLOWER;
+        role = RaftRole.FOLLOWER;
         leader = newLeader;
     }
 
     /** Becomes a follower without a known leader, in the same term. */
     private void stepDown() {
         endLeadership();
-        role = Role.FOLLOWER;
+        role = RaftRole.FOLLOWER;
         leader = Optional.empty();
         resetElectionTimer();
     }
 
     private void endLeadership() {
-        if (role == Role.LEADER) {
+        if (role == RaftRole.LEADER) {
             heartbeatDue = false;
             departing = false;
             transfer = Optional.empty();
@@ -1664,7 +1667,7 @@ public final class RaftCore {
     }
 
     /** Sends the message as soon as the term and vote are durable (R1; docs/internals/raft-rules.md, section 7). */
-    private void whenTermIsDurable(ReplicaId to, Message message) {
+    private void whenTermIsDurable(ReplicaId to, RaftMessage message) {
         if (termIsDurable()) {
             outbox.now(to, message);
         } else {
@@ -1672,12 +1675,12 @@ public final class RaftCore {
         }
     }
 
-    private void forgetOldEntries() {
+    private void evictOldEntries() {
         log.evict(Math.min(commitIndex, durability.durableIndex()), config.tailBytesMax());
     }
 
     /** Evicts the entries up to the index from memory because of their age. Later reads go to the disk. */
-    public void forgetUpTo(long index) {
+    public void evictUpTo(long index) {
         log.evict(Math.min(index, Math.min(commitIndex, durability.durableIndex())), 0);
     }
 
@@ -1706,7 +1709,7 @@ public final class RaftCore {
     private long randomElectionNanos() {
         long configuredNanos =
                 config.electionMinNanos() + randomUpTo(config.electionMaxNanos() - config.electionMinNanos());
-        return patience.stretched(configuredNanos, nowNanos);
+        return timeouts.stretched(configuredNanos, nowNanos);
     }
 
     private long randomUpTo(long boundNanos) {

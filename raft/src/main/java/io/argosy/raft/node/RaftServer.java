@@ -1,7 +1,7 @@
 package io.argosy.raft.node;
 
-import io.argosy.raft.OperatorResult;
 import io.argosy.raft.ProposeResult;
+import io.argosy.raft.RaftAdminResult;
 import io.argosy.raft.RaftConfig;
 import io.argosy.raft.RaftNode;
 import io.argosy.raft.RaftStatus;
@@ -29,7 +29,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The production {@link RaftNode}. It runs a {@link Replica} with one thread each for the event loop, the log writer,
+ * The production {@link RaftNode}. It runs a {@link ReplicaEventLoop} with one thread each for the event loop, the log writer,
  * the applier and bulk transfers, plus a pool of reader threads.
  */
 public final class RaftServer implements RaftNode {
@@ -40,19 +40,19 @@ public final class RaftServer implements RaftNode {
     private static final String APPLIER = "applier";
     private static final String BULK = "bulk";
     private static final long JOIN_MILLIS = 10_000;
-    private static final long LAST_WORDS_MILLIS = 5_000;
+    private static final long HALT_DELAY_MILLIS = 5_000;
 
     private final RaftConfig config;
     private final ReplicaStore store;
     private final PeerTransport transport;
-    private final Surroundings surroundings;
+    private final RaftEnvironment surroundings;
     private final ExecutorService readers;
-    private final Signal loopSignal = new Signal();
-    private final SharedLane loop;
-    private final Signal writerSignal = new Signal();
-    private final Signal applierSignal = new Signal();
-    private final Signal bulkSignal = new Signal();
-    private final Replica replica;
+    private final WorkerThreadSignal loopSignal = new WorkerThreadSignal();
+    private final CallerRunsWorker loop;
+    private final WorkerThreadSignal writerSignal = new WorkerThreadSignal();
+    private final WorkerThreadSignal applierSignal = new WorkerThreadSignal();
+    private final WorkerThreadSignal bulkSignal = new WorkerThreadSignal();
+    private final ReplicaEventLoop replica;
     private final List<Thread> threads = new ArrayList<>();
     private final AtomicBoolean closed = new AtomicBoolean();
     private volatile boolean killed;
@@ -72,7 +72,7 @@ public final class RaftServer implements RaftNode {
             ReplicaStore store,
             StateMachine stateMachine,
             PeerTransport transport,
-            Surroundings surroundings)
+            RaftEnvironment surroundings)
             throws IOException {
         try {
             RaftServer node = new RaftServer(config, disk, store, stateMachine, transport, surroundings);
@@ -95,17 +95,18 @@ public final class RaftServer implements RaftNode {
             ReplicaStore store,
             StateMachine stateMachine,
             PeerTransport transport,
-            Surroundings surroundings)
+            RaftEnvironment surroundings)
             throws IOException {
         this.config = config;
         this.store = store;
         this.transport = transport;
         this.surroundings = surroundings;
         this.readers = Executors.newFixedThreadPool(config.limits().readerThreads(), task -> thread("reader", task));
-        this.loop = new SharedLane(
+        this.loop = new CallerRunsWorker(
                 loopSignal, surroundings.nanoClock(), config.timing().tick().toNanos());
-        Replica.Lanes lanes = new Replica.Lanes(loop, writerSignal, applierSignal, bulkSignal, readers);
-        this.replica = new Replica(config, disk, store, stateMachine, transport, surroundings, lanes);
+        ReplicaEventLoop.WorkerSignals lanes =
+                new ReplicaEventLoop.WorkerSignals(loop, writerSignal, applierSignal, bulkSignal, readers);
+        this.replica = new ReplicaEventLoop(config, disk, store, stateMachine, transport, surroundings, lanes);
     }
 
     private void begin() {
@@ -114,10 +115,10 @@ public final class RaftServer implements RaftNode {
         start(APPLIER, applierSignal, replica.applier());
         start(BULK, bulkSignal, replica.bulk());
         loop.share(replica);
-        start(Replica.LOOP, loopSignal, loop);
+        start(ReplicaEventLoop.LOOP, loopSignal, loop);
     }
 
-    private void start(String name, Signal signal, Lane lane) {
+    private void start(String name, WorkerThreadSignal signal, SteppedWorker lane) {
         Thread thread = thread(name, () -> {
             try {
                 signal.run(lane);
@@ -126,9 +127,9 @@ public final class RaftServer implements RaftNode {
                     log.debug("a thread ended after the replica was closed thread={}", name, e);
                     return;
                 }
-                boundTheLastWords(e);
+                startHaltWatchdog(e);
                 if (replica.fail(name, e)) {
-                    silence();
+                    closeTransport();
                 }
             }
         });
@@ -139,13 +140,13 @@ public final class RaftServer implements RaftNode {
     /**
      * Starts a watchdog that halts the process if writing the diagnostic bundle hangs, for example on a stalled disk.
      */
-    private void boundTheLastWords(Throwable cause) {
+    private void startHaltWatchdog(Throwable cause) {
         Thread thread = Thread.currentThread();
         Thread bound = thread("last-words", () -> {
             try {
-                thread.join(LAST_WORDS_MILLIS);
+                thread.join(HALT_DELAY_MILLIS);
                 if (thread.isAlive()) {
-                    surroundings.failure().failed(FailureHook.BROKEN, cause);
+                    surroundings.failure().failed(FatalErrorHandler.BROKEN, cause);
                 }
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
@@ -155,7 +156,7 @@ public final class RaftServer implements RaftNode {
         bound.start();
     }
 
-    private void silence() {
+    private void closeTransport() {
         Thread silence = thread("silence", transport::close);
         silence.setDaemon(true);
         silence.start();
@@ -193,12 +194,12 @@ public final class RaftServer implements RaftNode {
     }
 
     @Override
-    public ScrubStatus scrubbed() {
-        return replica.scrubbed();
+    public ScrubStatus scrubStatus() {
+        return replica.scrubStatus();
     }
 
     @Override
-    public Operations operations() {
+    public AdminOperations operations() {
         return replica.operations();
     }
 
@@ -208,8 +209,8 @@ public final class RaftServer implements RaftNode {
     }
 
     @Override
-    public void refusesWrites(boolean refuses) {
-        replica.refusesWrites(refuses);
+    public void setRejectsWrites(boolean refuses) {
+        replica.setRejectsWrites(refuses);
     }
 
     @Override
@@ -240,7 +241,7 @@ public final class RaftServer implements RaftNode {
         return Duration.ofNanos(replica.drainedNanos(surroundings.nanoClock().getAsLong()));
     }
 
-    /** Changes {@link RaftConfig.Storage#maxBytes()}. The change takes effect within a second. */
+    /** Changes {@link RaftConfig.StorageConfig#maxBytes()}. The change takes effect within a second. */
     public void limitLog(long maxBytes) {
         replica.writer().limit(maxBytes);
     }
@@ -266,7 +267,7 @@ public final class RaftServer implements RaftNode {
             handOver();
         }
         replica.leave();
-        boolean ended = join(Replica.LOOP, JOIN_MILLIS);
+        boolean ended = join(ReplicaEventLoop.LOOP, JOIN_MILLIS);
         replica.bulk().stop();
         ended &= join(BULK, JOIN_MILLIS);
         replica.writer().finish();
@@ -302,7 +303,7 @@ public final class RaftServer implements RaftNode {
             return;
         }
         try {
-            OperatorResult result = replica.operations()
+            RaftAdminResult result = replica.operations()
                     .transferLeadership(Optional.empty())
                     .get(2 * config.timing().electionMax().toMillis(), TimeUnit.MILLISECONDS);
             log.info("leadership transfer before shutdown replica={} result={}", config.self(), result);

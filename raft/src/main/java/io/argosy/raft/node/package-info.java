@@ -1,6 +1,6 @@
 /**
  * The runtime that connects the Raft core to storage, the transport and the state machine.
- * {@link io.argosy.raft.node.Replica} is the event loop. Beside it, the log writer appends and fsyncs, the applier
+ * {@link io.argosy.raft.node.ReplicaEventLoop} is the event loop. Beside it, the log writer appends and fsyncs, the applier
  * feeds the state machine, and the bulk transfer worker moves snapshots, repairs the log and scrubs.
  *
  * <p>{@link io.argosy.raft.node.RaftServer} gives each worker a thread, and also lets threads that submit work run the

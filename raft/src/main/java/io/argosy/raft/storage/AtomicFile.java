@@ -7,12 +7,12 @@ import java.nio.file.Path;
 /** Replaces a small file atomically: writes a temporary file, fsyncs it, renames it, and fsyncs the directory (R4). */
 final class AtomicFile {
 
-    static final String ASIDE = ".tmp";
+    static final String TEMP_SUFFIX = ".tmp";
 
     private AtomicFile() {}
 
     static void replace(Disk disk, Path folder, String name, ByteBuffer bytes) throws IOException {
-        Path aside = folder.resolve(name + ASIDE);
+        Path aside = folder.resolve(name + TEMP_SUFFIX);
         try (Disk.DiskFile file = disk.open(aside, true)) {
             file.truncate(0);
             file.write(new ByteBuffer[] {bytes.duplicate()}, 1, 0);
@@ -22,7 +22,7 @@ final class AtomicFile {
             throw e;
         }
         disk.rename(aside, folder.resolve(name));
-        disk.syncFolder(folder);
+        disk.syncDirectory(folder);
     }
 
     static ByteBuffer load(Disk disk, Path path) throws IOException {

@@ -12,11 +12,11 @@ import java.util.UUID;
 /**
  * The file system operations that the log needs, as an interface so that the simulator can inject faults. Paths are
  * absolute. Data is durable only after {@link DiskFile#force}. A file creation, rename or deletion is durable only
- * after {@link #syncFolder}.
+ * after {@link #syncDirectory}.
  */
 public interface Disk {
 
-    void createFolders(Path folder) throws IOException;
+    void createDirectories(Path folder) throws IOException;
 
     /** Returns the sorted file names in the directory, or an empty list if it does not exist. */
     List<String> list(Path folder) throws IOException;
@@ -31,7 +31,7 @@ public interface Disk {
 
     void delete(Path file) throws IOException;
 
-    void syncFolder(Path folder) throws IOException;
+    void syncDirectory(Path folder) throws IOException;
 
     /**
      * Locks the directory exclusively until the result is closed.
@@ -49,7 +49,7 @@ public interface Disk {
     Optional<UUID> bootId() throws IOException;
 
     /** A source of bytes that supports reads at any position. */
-    interface Source {
+    interface PositionalReader {
 
         /**
          * Reads up to {@code target.remaining()} bytes at the position. Returns the count, or -1 at the end of the
@@ -68,7 +68,7 @@ public interface Disk {
     }
 
     /** An open file. One thread writes, and any thread may read. */
-    interface DiskFile extends Source, Closeable {
+    interface DiskFile extends PositionalReader, Closeable {
 
         long sizeBytes() throws IOException;
 

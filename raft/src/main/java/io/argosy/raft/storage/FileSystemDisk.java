@@ -42,23 +42,23 @@ public final class FileSystemDisk implements Disk {
 
     private static final char REPLACEMENT = '\uFFFD';
 
-    private static final RoomCheck ROOM = RoomCheck.ofThisSystem();
+    private static final DiskFullDetector ROOM = DiskFullDetector.ofThisSystem();
 
-    private final RoomCheck room;
-    private final WriteRate appendRate;
+    private final DiskFullDetector room;
+    private final WriteRateMeter appendRate;
     private final DirectChannel.Opener directOpener;
     private final AtomicBoolean fallbackLogged = new AtomicBoolean();
-    private final ThreadLocal<ByteBuffer> coldRooms = ColdReads.rooms(READ_BYTES_MAX);
+    private final ThreadLocal<ByteBuffer> coldRooms = ColdFileReader.buffers(READ_BYTES_MAX);
 
     public FileSystemDisk() {
         this(ROOM);
     }
 
-    FileSystemDisk(RoomCheck room) {
-        this(room, new WriteRate(System::nanoTime), DirectChannel::open);
+    FileSystemDisk(DiskFullDetector room) {
+        this(room, new WriteRateMeter(System::nanoTime), DirectChannel::open);
     }
 
-    FileSystemDisk(RoomCheck room, WriteRate appendRate, DirectChannel.Opener directOpener) {
+    FileSystemDisk(DiskFullDetector room, WriteRateMeter appendRate, DirectChannel.Opener directOpener) {
         this.room = room;
         this.appendRate = appendRate;
         this.directOpener = directOpener;
@@ -71,11 +71,11 @@ public final class FileSystemDisk implements Disk {
      * @param folder the directory in which the operation failed
      */
     public static boolean isFull(IOException failure, Path folder) {
-        return ROOM.isMissing(failure, folder);
+        return ROOM.isDiskFull(failure, folder);
     }
 
     @Override
-    public void createFolders(Path folder) throws IOException {
+    public void createDirectories(Path folder) throws IOException {
         try {
             Files.createDirectories(folder);
         } catch (IOException e) {
@@ -140,7 +140,7 @@ public final class FileSystemDisk implements Disk {
     }
 
     @Override
-    public void syncFolder(Path folder) throws IOException {
+    public void syncDirectory(Path folder) throws IOException {
         try (FileChannel channel = FileChannel.open(folder, StandardOpenOption.READ)) {
             channel.force(true);
         }
@@ -189,7 +189,7 @@ public final class FileSystemDisk implements Disk {
     }
 
     private IOException named(IOException e, Path file, String what) {
-        return room.isMissing(e, file.toAbsolutePath().resolveSibling(""))
+        return room.isDiskFull(e, file.toAbsolutePath().resolveSibling(""))
                 ? new DiskFullException(what + ": " + e.getMessage(), e)
                 : new IOException(what + ": " + e, e);
     }
@@ -202,8 +202,8 @@ public final class FileSystemDisk implements Disk {
 
         private final Path file;
         private final FileChannel writes;
-        private final ReadChannel reads;
-        private Optional<ColdReads> cold = Optional.empty();
+        private final ReopeningReadChannel reads;
+        private Optional<ColdFileReader> cold = Optional.empty();
         private boolean closed;
 
         /** The channel for direct writes, opened on first use and kept until the file is closed. */
@@ -219,7 +219,7 @@ public final class FileSystemDisk implements Disk {
         ChannelFile(Path file, FileChannel channel) throws IOException {
             this.file = file;
             this.writes = channel;
-            this.reads = new ReadChannel(file, StandardOpenOption.READ);
+            this.reads = new ReopeningReadChannel(file, StandardOpenOption.READ);
             this.knownBytes = channel.size();
         }
 
@@ -245,10 +245,10 @@ public final class FileSystemDisk implements Disk {
 
         @Override
         public int readOnce(ByteBuffer target, long position) throws IOException {
-            if (target.remaining() >= ColdReads.READ_BYTES_MIN) {
+            if (target.remaining() >= ColdFileReader.READ_BYTES_MIN) {
                 try {
-                    ColdReads past = cold();
-                    if (past.takes(position, Math.min(target.remaining(), READ_BYTES_MAX))) {
+                    ColdFileReader past = cold();
+                    if (past.shouldBypass(position, Math.min(target.remaining(), READ_BYTES_MAX))) {
                         return past.read(target, position);
                     }
                 } catch (IOException e) {
@@ -261,12 +261,12 @@ public final class FileSystemDisk implements Disk {
         /**
          * Returns the direct I/O reader, creating it on first use. Synchronized so that none is created after close.
          */
-        private synchronized ColdReads cold() throws IOException {
+        private synchronized ColdFileReader cold() throws IOException {
             if (closed) {
                 throw new ClosedChannelException();
             }
             if (cold.isEmpty()) {
-                cold = Optional.of(new ColdReads(file, coldRooms, ColdReads.pageCacheOf(reads)));
+                cold = Optional.of(new ColdFileReader(file, coldRooms, ColdFileReader.pageCacheOf(reads)));
             }
             return cold.get();
         }

@@ -19,8 +19,8 @@ public abstract class ForwardingDisk implements Disk {
     }
 
     @Override
-    public void createFolders(Path folder) throws IOException {
-        disk.createFolders(folder);
+    public void createDirectories(Path folder) throws IOException {
+        disk.createDirectories(folder);
     }
 
     @Override
@@ -49,8 +49,8 @@ public abstract class ForwardingDisk implements Disk {
     }
 
     @Override
-    public void syncFolder(Path folder) throws IOException {
-        disk.syncFolder(folder);
+    public void syncDirectory(Path folder) throws IOException {
+        disk.syncDirectory(folder);
     }
 
     @Override

@@ -28,18 +28,18 @@ final class HardStateFile implements Closeable {
     /** The machine's boot ID while the log is being written without fsync. */
     private Optional<UUID> unsyncedSince;
 
-    private HardStateFile(TwoSlotFile file, Saved saved) {
+    private HardStateFile(TwoSlotFile file, SlotValue saved) {
         this.file = file;
         this.state = saved.state;
         this.unsyncedSince = saved.unsyncedSince;
     }
 
-    private record Saved(HardState state, Optional<UUID> unsyncedSince) {}
+    private record SlotValue(HardState state, Optional<UUID> unsyncedSince) {}
 
     static HardStateFile create(Disk disk, Path folder) throws IOException {
         HardStateFile result = new HardStateFile(
                 TwoSlotFile.create(disk, folder.resolve(NAME), MAGIC, TwoSlotFile.SLOT_BYTES),
-                new Saved(HardState.INITIAL, Optional.empty()));
+                new SlotValue(HardState.INITIAL, Optional.empty()));
         result.write(HardState.INITIAL);
         return result;
     }
@@ -47,20 +47,20 @@ final class HardStateFile implements Closeable {
     /**
      * Opens the file and fsyncs its contents.
      *
-     * @throws DamagedStoreException if neither slot is readable, because a forgotten vote could elect two leaders (R3)
+     * @throws CorruptStoreException if neither slot is readable, because a forgotten vote could elect two leaders (R3)
      */
     static HardStateFile open(Disk disk, Path folder) throws IOException {
         Path path = folder.resolve(NAME);
         if (!disk.exists(path)) {
-            throw new DamagedStoreException(
+            throw new CorruptStoreException(
                     path + " is missing: this replica has lost the record of its vote and must not start. Restore the"
                             + " directory, or remove the replica from its group and add it again empty.");
         }
         TwoSlotFile file = TwoSlotFile.open(disk, path, MAGIC, TwoSlotFile.SLOT_BYTES);
-        Optional<Saved> state = file.value().flatMap(HardStateFile::decode);
+        Optional<SlotValue> state = file.value().flatMap(HardStateFile::decode);
         if (state.isEmpty()) {
             file.close();
-            throw new DamagedStoreException(
+            throw new CorruptStoreException(
                     path + " is unreadable in both copies: this replica has lost the record of its vote and must not"
                             + " start. Restore the directory, or remove the replica from its group and add it again empty.");
         }
@@ -70,7 +70,7 @@ final class HardStateFile implements Closeable {
         return result;
     }
 
-    private static Optional<Saved> decode(ByteBuffer bytes) {
+    private static Optional<SlotValue> decode(ByteBuffer bytes) {
         boolean boot = bytes.remaining() == VALUE_BYTES_BOOT;
         boolean reached = boot || bytes.remaining() == VALUE_BYTES_REACHED;
         if (bytes.remaining() != VALUE_BYTES && !reached) {
@@ -82,8 +82,8 @@ final class HardStateFile implements Closeable {
                 term,
                 vote == 0 ? Optional.empty() : Optional.of(new ReplicaId(vote)),
                 reached ? new LogEnd(bytes.getLong(), bytes.getLong()) : LogEnd.NONE);
-        return Optional.of(
-                new Saved(state, boot ? Optional.of(new UUID(bytes.getLong(), bytes.getLong())) : Optional.empty()));
+        return Optional.of(new SlotValue(
+                state, boot ? Optional.of(new UUID(bytes.getLong(), bytes.getLong())) : Optional.empty()));
     }
 
     synchronized HardState state() {
@@ -110,7 +110,7 @@ final class HardStateFile implements Closeable {
     }
 
     /** Verifies both slots and rewrites them if they are corrupt. Returns whether they were rewritten. */
-    synchronized boolean renewed() throws IOException {
+    synchronized boolean repairIfCorrupt() throws IOException {
         if (file.isAsWritten()) {
             return false;
         }
@@ -128,7 +128,7 @@ final class HardStateFile implements Closeable {
         unsyncedSince.ifPresent(
                 boot -> value.putLong(boot.getMostSignificantBits()).putLong(boot.getLeastSignificantBits()));
         value.flip();
-        file.fill(value);
+        file.saveBoth(value);
     }
 
     @Override

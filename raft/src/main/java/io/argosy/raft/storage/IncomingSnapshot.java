@@ -29,7 +29,7 @@ public final class IncomingSnapshot implements Closeable {
     private Optional<Disk.DiskFile> open = Optional.empty();
 
     /** The next chunk to request from the peer. */
-    public record Part(int file, long offset, int bytes) {}
+    public record FileChunk(int file, long offset, int bytes) {}
 
     private IncomingSnapshot(Disk disk, Path dataFolder, SnapshotManifest manifest) {
         this.disk = disk;
@@ -40,8 +40,8 @@ public final class IncomingSnapshot implements Closeable {
     /** Starts a new snapshot, deleting the files of any previous attempt. */
     static IncomingSnapshot begin(Disk disk, Path dataFolder, SnapshotManifest manifest) throws IOException {
         discard(disk, dataFolder);
-        disk.createFolders(dataFolder.resolve(FOLDER));
-        disk.syncFolder(dataFolder);
+        disk.createDirectories(dataFolder.resolve(FOLDER));
+        disk.syncDirectory(dataFolder);
         return new IncomingSnapshot(disk, dataFolder, manifest);
     }
 
@@ -53,13 +53,13 @@ public final class IncomingSnapshot implements Closeable {
             if (found.isEmpty()) {
                 // The manifest was fully synced before its rename, so this is corruption. The log may already be reset,
                 // so there is no previous state to fall back to.
-                throw new DamagedStoreException(
+                throw new CorruptStoreException(
                         file + " is corrupt, and a snapshot is partly installed: remove the replica from its group and"
                                 + " add it again empty.");
             }
             // The files were verified before publication, but may have been corrupted since.
             if (!new IncomingSnapshot(disk, dataFolder, found.get()).verify()) {
-                throw new DamagedStoreException("a file in " + dataFolder.resolve(FOLDER)
+                throw new CorruptStoreException("a file in " + dataFolder.resolve(FOLDER)
                         + " is corrupt, and a snapshot is partly installed: remove the replica from its group and"
                         + " add it again empty.");
             }
@@ -74,14 +74,14 @@ public final class IncomingSnapshot implements Closeable {
         Path manifest = dataFolder.resolve(MANIFEST);
         if (disk.exists(manifest)) {
             disk.delete(manifest);
-            disk.syncFolder(dataFolder);
+            disk.syncDirectory(dataFolder);
         }
-        disk.delete(dataFolder.resolve(MANIFEST + AtomicFile.ASIDE));
+        disk.delete(dataFolder.resolve(MANIFEST + AtomicFile.TEMP_SUFFIX));
         disk.delete(dataFolder.resolve(KEEPS_LOG));
-        deleteFolder(disk, dataFolder.resolve(FOLDER));
+        deleteDirectory(disk, dataFolder.resolve(FOLDER));
     }
 
-    static void deleteFolder(Disk disk, Path folder) throws IOException {
+    static void deleteDirectory(Disk disk, Path folder) throws IOException {
         for (String name : disk.list(folder)) {
             disk.delete(folder.resolve(name));
         }
@@ -97,11 +97,11 @@ public final class IncomingSnapshot implements Closeable {
     }
 
     /** Returns the next chunk to request, or empty once the download is complete. */
-    public Optional<Part> next(int bytesMax) throws IOException {
+    public Optional<FileChunk> next(int bytesMax) throws IOException {
         while (current < manifest.files().size()) {
             SnapshotFile file = manifest.files().get(current);
             if (offset < file.sizeBytes()) {
-                return Optional.of(new Part(current, offset, (int) Math.min(bytesMax, file.sizeBytes() - offset)));
+                return Optional.of(new FileChunk(current, offset, (int) Math.min(bytesMax, file.sizeBytes() - offset)));
             }
             if (open.isEmpty()) {
                 open = Optional.of(disk.open(path(file), true)); // Creates an empty file.
@@ -117,7 +117,7 @@ public final class IncomingSnapshot implements Closeable {
      * @param crc the sender's CRC-32C of the bytes
      * @return false, without writing, if this is not the expected chunk or its checksum does not match
      */
-    public boolean write(Part part, ByteBuffer bytes, int crc) throws IOException {
+    public boolean write(FileChunk part, ByteBuffer bytes, int crc) throws IOException {
         if (part.file() != current
                 || part.offset() != offset
                 || bytes.remaining() != part.bytes()
@@ -188,14 +188,14 @@ public final class IncomingSnapshot implements Closeable {
      *     restarts after the snapshot
      */
     public void publish(boolean keepsLog) throws IOException {
-        disk.syncFolder(folder());
+        disk.syncDirectory(folder());
         Path mark = dataFolder.resolve(KEEPS_LOG);
         if (keepsLog) {
             disk.open(mark, true).close();
-            disk.syncFolder(dataFolder);
+            disk.syncDirectory(dataFolder);
         } else if (disk.exists(mark)) {
             disk.delete(mark);
-            disk.syncFolder(dataFolder);
+            disk.syncDirectory(dataFolder);
         }
         AtomicFile.replace(disk, dataFolder, MANIFEST, manifest.encode());
     }

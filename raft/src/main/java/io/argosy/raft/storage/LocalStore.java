@@ -1,15 +1,15 @@
 package io.argosy.raft.storage;
 
-import io.argosy.raft.Entry;
 import io.argosy.raft.EntryType;
+import io.argosy.raft.LogEntry;
 import io.argosy.raft.Membership;
 import io.argosy.raft.RaftConfig;
 import io.argosy.raft.core.HardState;
 import io.argosy.raft.core.IndexRange;
-import io.argosy.raft.core.RestoredState;
-import io.argosy.raft.core.RestoredState.ConfigAt;
-import io.argosy.raft.core.RestoredState.TermStart;
-import io.argosy.raft.storage.StoreIdentity.Adoption;
+import io.argosy.raft.core.RestoredRaftState;
+import io.argosy.raft.core.RestoredRaftState.IndexedMembership;
+import io.argosy.raft.core.RestoredRaftState.TermStart;
+import io.argosy.raft.storage.StoreIdentity.JoinedGroup;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -34,7 +34,7 @@ public final class LocalStore implements ReplicaStore {
     private final Closeable lock;
     private final HardStateFile hardState;
     private final SegmentedLog log;
-    private final Optional<LogKeeper> keeper;
+    private final Optional<LogMaintenanceThread> keeper;
     private final Optional<SnapshotManifest> published;
     private volatile StoreIdentity identity;
 
@@ -55,7 +55,7 @@ public final class LocalStore implements ReplicaStore {
         this.log = log;
         this.published = published;
         log.onFailed(this::recordThatMoreMayBeLost);
-        this.keeper = attended ? Optional.of(LogKeeper.start(log, folder)) : Optional.empty();
+        this.keeper = attended ? Optional.of(LogMaintenanceThread.start(log, folder)) : Optional.empty();
     }
 
     /**
@@ -64,9 +64,9 @@ public final class LocalStore implements ReplicaStore {
      *
      * @param uuids generates random UUIDs
      * @throws Disk.StoreLockedException if another replica is using the directory
-     * @throws DamagedStoreException if the store is too corrupt to start
+     * @throws CorruptStoreException if the store is too corrupt to start
      */
-    public static LocalStore open(Disk disk, Path folder, RaftConfig.Storage config, Supplier<UUID> uuids)
+    public static LocalStore open(Disk disk, Path folder, RaftConfig.StorageConfig config, Supplier<UUID> uuids)
             throws IOException {
         return open(disk, folder, config, uuids, true);
     }
@@ -75,42 +75,42 @@ public final class LocalStore implements ReplicaStore {
      * Like {@link #open}, but without the background thread. The caller, such as the simulator, calls
      * {@link #maintain}.
      */
-    public static LocalStore openStepped(Disk disk, Path folder, RaftConfig.Storage config, Supplier<UUID> uuids)
+    public static LocalStore openStepped(Disk disk, Path folder, RaftConfig.StorageConfig config, Supplier<UUID> uuids)
             throws IOException {
         return open(disk, folder, config, uuids, false);
     }
 
     private static LocalStore open(
-            Disk disk, Path folder, RaftConfig.Storage config, Supplier<UUID> uuids, boolean attended)
+            Disk disk, Path folder, RaftConfig.StorageConfig config, Supplier<UUID> uuids, boolean attended)
             throws IOException {
-        disk.createFolders(folder);
+        disk.createDirectories(folder);
         Closeable lock = disk.lock(folder);
         try {
-            PlainDigits.restore(disk, folder);
-            SegmentedLog.LogFiles files = new SegmentedLog.LogFiles(
+            FileNameDigitMigration.restore(disk, folder);
+            SegmentedLog.LogDirectory files = new SegmentedLog.LogDirectory(
                     disk,
                     folder,
                     config.segmentBytes(),
                     () -> uuids.get().getLeastSignificantBits(),
-                    new Spares(disk, folder, config.segmentBytes()));
+                    new SpareSegmentPool(disk, folder, config.segmentBytes()));
             Optional<StoreIdentity> identity = StoreIdentity.load(disk, folder);
             if (identity.isEmpty()) {
                 return create(files, lock, uuids.get(), attended);
             }
             // The directory entries may also be unsynced, and would be lost on a power failure.
-            disk.syncFolder(folder);
+            disk.syncDirectory(folder);
             HardStateFile hardState = HardStateFile.open(disk, folder);
-            IncomingSnapshot.deleteFolder(disk, folder.resolve(OutgoingSnapshot.FOLDER));
-            IncomingSnapshot.deleteFolder(disk, folder.resolve(LogPatch.FOLDER));
+            IncomingSnapshot.deleteDirectory(disk, folder.resolve(OutgoingSnapshot.FOLDER));
+            IncomingSnapshot.deleteDirectory(disk, folder.resolve(ReplacementSegment.FOLDER));
             Optional<SnapshotManifest> published = IncomingSnapshot.recover(disk, folder);
             // A published snapshot invalidates the log unless the log is kept. Nothing was appended after the
             // publication.
             SegmentedLog log = published.isPresent() && !IncomingSnapshot.keepsLog(disk, folder)
-                    ? SegmentedLog.createBehind(
+                    ? SegmentedLog.createAfter(
                             files,
                             published.get().index(),
                             published.get().term(),
-                            SegmentHeader.Predecessor.NONE,
+                            SegmentHeader.PreviousSegment.NONE,
                             published.get().config())
                     : SegmentedLog.open(files, published);
             if (hardState.unsyncedSince().isPresent() && !disk.bootId().equals(hardState.unsyncedSince())) {
@@ -122,7 +122,7 @@ public final class LocalStore implements ReplicaStore {
             }
             LocalStore store = new LocalStore(disk, folder, lock, identity.get(), hardState, log, published, attended);
             store.finishAdoption();
-            store.founding().ifPresent(log::knowFounding);
+            store.initialMembership().ifPresent(log::addInitialMembership);
             return store;
         } catch (IOException | RuntimeException e) {
             lock.close();
@@ -131,24 +131,24 @@ public final class LocalStore implements ReplicaStore {
     }
 
     /** Creates a new store. The identity file is written last, so an interrupted creation is simply repeated. */
-    private static LocalStore create(SegmentedLog.LogFiles files, Closeable lock, UUID storeUuid, boolean attended)
+    private static LocalStore create(SegmentedLog.LogDirectory files, Closeable lock, UUID storeUuid, boolean attended)
             throws IOException {
         Disk disk = files.disk();
         Path folder = files.folder();
         for (String name : disk.list(folder)) {
-            if (Segment.firstIndex(name).filter(first -> first != 1).isPresent()
-                    || name.endsWith(Segment.INDEX_SUFFIX)
-                    || name.endsWith(Spares.SUFFIX)) {
-                throw new DamagedStoreException(
+            if (LogSegment.firstIndex(name).filter(first -> first != 1).isPresent()
+                    || name.endsWith(LogSegment.INDEX_SUFFIX)
+                    || name.endsWith(SpareSegmentPool.SUFFIX)) {
+                throw new CorruptStoreException(
                         folder.resolve(StoreIdentity.NAME)
                                 + " is missing, but the directory contains a log: restore the file, or use an empty directory.");
             }
         }
-        Path first = folder.resolve(Segment.name(1) + Segment.SUFFIX);
+        Path first = folder.resolve(LogSegment.name(1) + LogSegment.SUFFIX);
         if (disk.exists(first)) {
             try (Disk.DiskFile file = disk.open(first, false)) {
                 if (file.sizeBytes() > SegmentHeader.BYTES) {
-                    throw new DamagedStoreException(
+                    throw new CorruptStoreException(
                             folder.resolve(StoreIdentity.NAME)
                                     + " is missing, but the directory contains a log: restore the file, or use an empty directory.");
                 }
@@ -173,13 +173,13 @@ public final class LocalStore implements ReplicaStore {
     }
 
     @Override
-    public Optional<Membership> founding() {
-        return identity.adoption().map(Adoption::membership);
+    public Optional<Membership> initialMembership() {
+        return identity.adoption().map(JoinedGroup::membership);
     }
 
     /** Returns the latest membership in the log on disk, whether committed or not. May be called from any thread. */
     public Optional<Membership> membership() {
-        List<ConfigAt> configs = log.configs();
+        List<IndexedMembership> configs = log.configs();
         return configs.isEmpty()
                 ? Optional.empty()
                 : Optional.of(configs.get(configs.size() - 1).membership());
@@ -187,7 +187,7 @@ public final class LocalStore implements ReplicaStore {
 
     /** Returns the display name that the group had when this store joined it. */
     public Optional<String> groupName() {
-        return identity.adoption().map(Adoption::groupName);
+        return identity.adoption().map(JoinedGroup::groupName);
     }
 
     @Override
@@ -240,12 +240,12 @@ public final class LocalStore implements ReplicaStore {
     }
 
     @Override
-    public RestoredState restored(long appliedIndex) throws IOException {
-        log.loseUpTo(appliedIndex, "applied by the state machine, but not in the log");
+    public RestoredRaftState restored(long appliedIndex) throws IOException {
+        log.markLostUpTo(appliedIndex, "applied by the state machine, but not in the log");
         // Save the memberships only now that the end of the log is known. The old file may list those of lost entries.
         log.recordMemberships();
         List<TermStart> terms = log.terms();
-        return new RestoredState(
+        return new RestoredRaftState(
                 hardState.state(),
                 log.configs(),
                 log.firstIndex(),
@@ -281,9 +281,9 @@ public final class LocalStore implements ReplicaStore {
 
     @Override
     public void adopt(String groupName, Membership membership, long recoveryEpoch) throws IOException {
-        Adoption adoption = new Adoption(groupName, membership);
+        JoinedGroup adoption = new JoinedGroup(groupName, membership);
         if (identity.adoption().isPresent()) {
-            Adoption before = identity.adoption().get();
+            JoinedGroup before = identity.adoption().get();
             if (!before.membership().equals(membership)) {
                 throw new IllegalStateException("store " + identity.storeUuid() + " already belongs to group "
                         + before.membership().groupUuid() + " (" + before.groupName() + ")");
@@ -305,7 +305,7 @@ public final class LocalStore implements ReplicaStore {
             return;
         }
         ByteBuffer payload = identity.adoption().get().membership().encode();
-        log.append(List.of(Entry.of(1, 0, EntryType.CONFIG, payload)));
+        log.append(List.of(LogEntry.of(1, 0, EntryType.CONFIG, payload)));
         log.sync();
     }
 
@@ -315,7 +315,7 @@ public final class LocalStore implements ReplicaStore {
     }
 
     @Override
-    public Path snapshotFolder() {
+    public Path snapshotDirectory() {
         return folder.resolve(IncomingSnapshot.FOLDER);
     }
 
@@ -326,12 +326,12 @@ public final class LocalStore implements ReplicaStore {
 
     @Override
     public void resetLog(SnapshotManifest snapshot) throws IOException {
-        log.resetBehind(snapshot.index(), snapshot.term(), snapshot.config());
+        log.resetAfter(snapshot.index(), snapshot.term(), snapshot.config());
     }
 
     @Override
     public void keepLog(SnapshotManifest snapshot) throws IOException {
-        log.know(snapshot);
+        log.mergeMembership(snapshot);
     }
 
     @Override
@@ -340,12 +340,12 @@ public final class LocalStore implements ReplicaStore {
     }
 
     @Override
-    public LogPatch beginPatch(IndexRange range, long prevTerm) throws IOException {
+    public ReplacementSegment beginPatch(IndexRange range, long prevTerm) throws IOException {
         return log.beginPatch(range, prevTerm);
     }
 
     @Override
-    public boolean insert(LogPatch patch) throws IOException {
+    public boolean insert(ReplacementSegment patch) throws IOException {
         return log.insert(patch);
     }
 
@@ -355,37 +355,37 @@ public final class LocalStore implements ReplicaStore {
     }
 
     @Override
-    public StoreCheck beginCheck() {
-        return new StoreCheck(log);
+    public LogVerifier beginCheck() {
+        return new LogVerifier(log);
     }
 
     @Override
-    public List<String> renewSmallFiles(List<String> indexes) throws IOException {
-        List<String> renewed = new ArrayList<>(log.renewIndexes(indexes));
-        if (!identity.isOn(disk, folder)) {
+    public List<String> repairMetadata(List<String> indexes) throws IOException {
+        List<String> renewed = new ArrayList<>(log.rewriteIndexes(indexes));
+        if (!identity.matchesFile(disk, folder)) {
             identity.save(disk, folder);
             renewed.add(StoreIdentity.NAME);
         }
         try {
-            if (hardState.renewed()) {
+            if (hardState.repairIfCorrupt()) {
                 renewed.add(HardStateFile.NAME);
             }
         } catch (IOException e) {
             throw log.fail(e);
         }
-        if (log.renewedMark()) {
-            renewed.add(TailMark.NAME);
+        if (log.repairMark()) {
+            renewed.add(LogTailMark.NAME);
         }
-        if (log.renewedMemberships()) {
+        if (log.repairMemberships()) {
             renewed.add(MembershipFile.NAME);
         }
         return renewed;
     }
 
     @Override
-    public Path checkpointFolder() throws IOException {
+    public Path checkpointDirectory() throws IOException {
         Path checkpoint = folder.resolve(OutgoingSnapshot.FOLDER);
-        IncomingSnapshot.deleteFolder(disk, checkpoint);
+        IncomingSnapshot.deleteDirectory(disk, checkpoint);
         return checkpoint;
     }
 
@@ -394,7 +394,7 @@ public final class LocalStore implements ReplicaStore {
         if (index < log.firstIndex() - 1 || index > log.lastIndex()) {
             throw new IOException("the log does not know the term of index " + index + " of the snapshot");
         }
-        Optional<ConfigAt> config = LogRecovery.configInFrontOf(index + 1, log.configs());
+        Optional<IndexedMembership> config = LogRecovery.configBefore(index + 1, log.configs());
         return OutgoingSnapshot.of(disk, folder.resolve(OutgoingSnapshot.FOLDER), index, log.termAt(index), config);
     }
 
@@ -411,12 +411,12 @@ public final class LocalStore implements ReplicaStore {
 
     @Override
     public void close() throws IOException {
-        keeper.ifPresent(LogKeeper::close);
+        keeper.ifPresent(LogMaintenanceThread::close);
         try (lock;
                 hardState;
                 log) {
             // The resources are closed in reverse order, the lock last, even after a failure.
-            if (hardState.unsyncedSince().isPresent() && log.isSound()) {
+            if (hardState.unsyncedSince().isPresent() && log.isHealthy()) {
                 allowUnsynced(false);
             }
         }

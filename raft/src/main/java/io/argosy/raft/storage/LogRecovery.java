@@ -1,8 +1,8 @@
 package io.argosy.raft.storage;
 
-import io.argosy.raft.RaftStatus.Damage;
-import io.argosy.raft.core.RestoredState.ConfigAt;
-import io.argosy.raft.core.RestoredState.TermStart;
+import io.argosy.raft.RaftStatus.CorruptRange;
+import io.argosy.raft.core.RestoredRaftState.IndexedMembership;
+import io.argosy.raft.core.RestoredRaftState.TermStart;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -21,31 +21,32 @@ final class LogRecovery {
     /** The bytes before the tail mark that are fully verified. Only the headers of older records are read. */
     private static final long CHECKED_BYTES = 64L << 20;
 
-    private final SegmentedLog.LogFiles files;
+    private final SegmentedLog.LogDirectory files;
     private final Disk disk;
     private final Path folder;
-    private final Optional<TailMark> mark;
-    private final Optional<List<ConfigAt>> recorded;
+    private final Optional<LogTailMark> mark;
+    private final Optional<List<IndexedMembership>> recorded;
 
-    private final List<Segment> segments = new ArrayList<>();
+    private final List<LogSegment> segments = new ArrayList<>();
     private final List<TermStart> terms = new ArrayList<>();
-    private final List<ConfigAt> configs = new ArrayList<>();
-    private final List<Damage> damage = new ArrayList<>();
-    private final List<Damage> termsKnown = new ArrayList<>();
-    private final List<Damage> doubtful = new ArrayList<>();
-    private final List<Candidate> leftovers = new ArrayList<>();
+    private final List<IndexedMembership> configs = new ArrayList<>();
+    private final List<CorruptRange> damage = new ArrayList<>();
+    private final List<CorruptRange> termsKnown = new ArrayList<>();
+    private final List<CorruptRange> doubtful = new ArrayList<>();
+    private final List<SegmentFile> leftovers = new ArrayList<>();
     private long firstIndex;
     private long nextIndex;
     private boolean writable;
     /** The last readable segment, with all its known truncations. */
-    private SegmentHeader.Predecessor last = SegmentHeader.Predecessor.NONE;
+    private SegmentHeader.PreviousSegment last = SegmentHeader.PreviousSegment.NONE;
 
     /**
      * Creates a recovery for the given directory.
      *
      * @param recorded the newest memberships from the membership file; empty if that file is unreadable
      */
-    LogRecovery(SegmentedLog.LogFiles files, Optional<TailMark> mark, Optional<List<ConfigAt>> recorded) {
+    LogRecovery(
+            SegmentedLog.LogDirectory files, Optional<LogTailMark> mark, Optional<List<IndexedMembership>> recorded) {
         this.files = files;
         this.disk = files.disk();
         this.folder = files.folder();
@@ -54,23 +55,23 @@ final class LogRecovery {
     }
 
     /** The recovered state of the log. Appends continue at the end position of the last segment. */
-    record Found(
-            List<Segment> segments,
+    record RecoveredLog(
+            List<LogSegment> segments,
             List<TermStart> terms,
-            List<ConfigAt> configs,
-            List<Damage> damage,
-            List<Damage> termsKnown,
-            List<Damage> doubtful,
+            List<IndexedMembership> configs,
+            List<CorruptRange> damage,
+            List<CorruptRange> termsKnown,
+            List<CorruptRange> doubtful,
             long firstIndex,
             long lastIndex) {}
 
     /** A segment file found in the directory. The header is empty if both copies are unreadable. */
-    private record Candidate(String name, long firstIndex, Optional<SegmentHeader> header) {}
+    private record SegmentFile(String name, long firstIndex, Optional<SegmentHeader> header) {}
 
-    static TwoSlotFile openTail(SegmentedLog.LogFiles files) throws IOException {
-        Path path = files.folder().resolve(TailMark.NAME);
+    static TwoSlotFile openTail(SegmentedLog.LogDirectory files) throws IOException {
+        Path path = files.folder().resolve(LogTailMark.NAME);
         if (files.disk().exists(path)) {
-            TwoSlotFile tail = TwoSlotFile.open(files.disk(), path, TailMark.MAGIC, TwoSlotFile.SLOT_BYTES);
+            TwoSlotFile tail = TwoSlotFile.open(files.disk(), path, LogTailMark.MAGIC, TwoSlotFile.SLOT_BYTES);
             if (tail.value().isPresent()) {
                 // Fsync the tail mark, which may be only in the page cache, because segments are deleted based on it.
                 tail.save(tail.value().get());
@@ -79,14 +80,14 @@ final class LogRecovery {
             tail.close();
         }
         log.error("tail mark is missing or unreadable, the end of the log cannot be cross-checked file={}", path);
-        TwoSlotFile tail = TwoSlotFile.create(files.disk(), path, TailMark.MAGIC, TwoSlotFile.SLOT_BYTES);
-        files.disk().syncFolder(files.folder());
+        TwoSlotFile tail = TwoSlotFile.create(files.disk(), path, LogTailMark.MAGIC, TwoSlotFile.SLOT_BYTES);
+        files.disk().syncDirectory(files.folder());
         return tail;
     }
 
-    Found run() throws IOException {
-        List<Candidate> all = candidates();
-        firstIndex = mark.map(TailMark::firstIndex)
+    RecoveredLog run() throws IOException {
+        List<SegmentFile> all = candidates();
+        firstIndex = mark.map(LogTailMark::firstIndex)
                 .orElse(all.isEmpty() ? 1 : all.get(0).firstIndex());
         nextIndex = firstIndex;
         boolean truncated = false;
@@ -99,9 +100,9 @@ final class LogRecovery {
         if (!truncated) {
             checkMark();
         }
-        knowLostConfigs();
+        restoreLostConfigs();
         if (!writable) {
-            startBehindTheGap();
+            startAfterGap();
         }
         // Entries that the tail mark lists as doubtful stay so: later records do not prove that they were durable.
         mark.ifPresent(m -> damage.stream()
@@ -117,33 +118,33 @@ final class LogRecovery {
         if (terms.isEmpty()) {
             terms.add(new TermStart(firstIndex - 1, 0));
         }
-        return new Found(segments, terms, configs, damage, termsKnown, doubtful, firstIndex, nextIndex - 1);
+        return new RecoveredLog(segments, terms, configs, damage, termsKnown, doubtful, firstIndex, nextIndex - 1);
     }
 
     /** Lists all segment files in order, and cleans up after an interrupted trim or segment creation. */
-    private List<Candidate> candidates() throws IOException {
+    private List<SegmentFile> candidates() throws IOException {
         List<String> names = new ArrayList<>();
         boolean cleaned = false;
         for (String name : disk.list(folder)) {
-            if (Segment.firstIndex(name).isPresent()) {
+            if (LogSegment.firstIndex(name).isPresent()) {
                 names.add(name);
-            } else if (name.endsWith(Segment.SUFFIX + AtomicFile.ASIDE)
-                    || name.endsWith(Segment.INDEX_SUFFIX + AtomicFile.ASIDE)) {
+            } else if (name.endsWith(LogSegment.SUFFIX + AtomicFile.TEMP_SUFFIX)
+                    || name.endsWith(LogSegment.INDEX_SUFFIX + AtomicFile.TEMP_SUFFIX)) {
                 disk.delete(folder.resolve(name));
                 cleaned = true;
             }
         }
-        Optional<ByteBuffer> rewrite = Rewrite.interrupted(disk, folder);
-        List<Candidate> result = new ArrayList<>();
+        Optional<ByteBuffer> rewrite = SegmentTailRewriter.interrupted(disk, folder);
+        List<SegmentFile> result = new ArrayList<>();
         for (int i = 0; i < names.size(); i++) {
-            long first = Segment.firstIndex(names.get(i)).orElseThrow();
+            long first = LogSegment.firstIndex(names.get(i)).orElseThrow();
             boolean trimmed = mark.isPresent()
                     && first < mark.get().firstIndex()
                     && i + 1 < names.size()
-                    && Segment.firstIndex(names.get(i + 1)).orElseThrow()
+                    && LogSegment.firstIndex(names.get(i + 1)).orElseThrow()
                             <= mark.get().firstIndex();
             if (trimmed) {
-                disk.delete(folder.resolve(Segment.name(first) + Segment.INDEX_SUFFIX));
+                disk.delete(folder.resolve(LogSegment.name(first) + LogSegment.INDEX_SUFFIX));
                 disk.delete(folder.resolve(names.get(i)));
                 cleaned = true;
                 continue;
@@ -152,27 +153,27 @@ final class LogRecovery {
             try (Disk.DiskFile file = disk.open(folder.resolve(names.get(i)), false)) {
                 Optional<SegmentHeader> header = SegmentHeader.read(file).filter(h -> h.firstIndex() == first);
                 if (rewrite.isPresent() && header.isPresent()) {
-                    Rewrite.finish(rewrite.get(), file, header.get().epoch());
+                    SegmentTailRewriter.finish(rewrite.get(), file, header.get().epoch());
                 }
-                result.add(new Candidate(names.get(i), first, header));
+                result.add(new SegmentFile(names.get(i), first, header));
             }
         }
-        if (disk.exists(folder.resolve(Rewrite.NAME))) {
-            Rewrite.discard(disk, folder);
+        if (disk.exists(folder.resolve(SegmentTailRewriter.NAME))) {
+            SegmentTailRewriter.discard(disk, folder);
         }
         if (cleaned) {
-            disk.syncFolder(folder);
+            disk.syncDirectory(folder);
         }
         return result;
     }
 
     /** Recovers one segment. Returns true if it ends with a truncation that removed all later segments. */
-    private boolean take(List<Candidate> all, int at) throws IOException {
-        Candidate candidate = all.get(at);
-        Optional<Candidate> next = at + 1 < all.size() ? Optional.of(all.get(at + 1)) : Optional.empty();
+    private boolean take(List<SegmentFile> all, int at) throws IOException {
+        SegmentFile candidate = all.get(at);
+        Optional<SegmentFile> next = at + 1 < all.size() ? Optional.of(all.get(at + 1)) : Optional.empty();
         writable = false;
         if (candidate.firstIndex() < nextIndex && !segments.isEmpty()) {
-            throw new DamagedStoreException(
+            throw new CorruptStoreException(
                     folder.resolve(candidate.name()) + " starts before the end of the preceding segment, "
                             + (nextIndex - 1) + ": files of two logs are mixed. Restore the directory.");
         }
@@ -180,11 +181,11 @@ final class LogRecovery {
             damaged(candidate.name(), candidate.firstIndex() - 1, "segments are missing before this one");
         }
         if (candidate.header().isEmpty()) {
-            last = SegmentHeader.Predecessor.NONE;
+            last = SegmentHeader.PreviousSegment.NONE;
             if (next.isPresent()) {
                 damaged(candidate.name(), next.get().firstIndex() - 1, "segment header is unreadable");
             } else {
-                long last = mark.map(TailMark::lastIndex).orElse(0L);
+                long last = mark.map(LogTailMark::lastIndex).orElse(0L);
                 damaged(candidate.name(), Math.max(last, candidate.firstIndex()), "segment header is unreadable");
             }
             return false;
@@ -196,7 +197,7 @@ final class LogRecovery {
                 .filter(c -> c.index() > lastConfigIndex() && isLost(c.index()) && !isOutdated(c))
                 .ifPresent(configs::add);
         if (next.isPresent()) {
-            Optional<SealedIndex> index = sealedIndex(candidate, next.get());
+            Optional<SegmentIndexFile> index = sealedIndex(candidate, next.get());
             if (index.isPresent()) {
                 takeIndexed(candidate, index.get());
                 return false;
@@ -207,12 +208,12 @@ final class LogRecovery {
 
     /** Returns whether the entry is trimmed or corrupt, so that any membership in it must come from another source. */
     private boolean isLost(long index) {
-        return index < firstIndex || Ranges.covers(damage, index);
+        return index < firstIndex || CorruptRanges.covers(damage, index);
     }
 
     /** Returns whether a header's membership is obsolete, because its entry was later truncated or never committed. */
-    private boolean isOutdated(ConfigAt config) {
-        List<ConfigAt> newest = recorded.orElse(List.of());
+    private boolean isOutdated(IndexedMembership config) {
+        List<IndexedMembership> newest = recorded.orElse(List.of());
         return !newest.isEmpty() && config.index() > newest.get(0).index() && !newest.contains(config);
     }
 
@@ -229,16 +230,16 @@ final class LogRecovery {
             terms.add(new TermStart(before, header.prevTerm()));
             return;
         }
-        boolean known = !Ranges.covers(damage, before) || Ranges.covers(termsKnown, before);
+        boolean known = !CorruptRanges.covers(damage, before) || CorruptRanges.covers(termsKnown, before);
         if (!known && header.prevTerm() > terms.get(terms.size() - 1).term()) {
             terms.add(new TermStart(before, header.prevTerm()));
         }
     }
 
-    private Optional<SealedIndex> sealedIndex(Candidate candidate, Candidate next) throws IOException {
+    private Optional<SegmentIndexFile> sealedIndex(SegmentFile candidate, SegmentFile next) throws IOException {
         SegmentHeader header = candidate.header().orElseThrow();
-        Optional<SealedIndex> index =
-                SealedIndex.load(disk, folder.resolve(Segment.name(candidate.firstIndex()) + Segment.INDEX_SUFFIX));
+        Optional<SegmentIndexFile> index = SegmentIndexFile.load(
+                disk, folder.resolve(LogSegment.name(candidate.firstIndex()) + LogSegment.INDEX_SUFFIX));
         long sizeBytes;
         try (Disk.DiskFile file = disk.open(folder.resolve(candidate.name()), false)) {
             sizeBytes = file.sizeBytes();
@@ -246,16 +247,16 @@ final class LogRecovery {
         return index.filter(i -> i.epoch() == header.epoch()
                 && i.endPosition() <= sizeBytes
                 && i.lastIndex() + 1 == next.firstIndex()
-                && (header.writtenWhole()
+                && (header.isReplacement()
                         || next.header()
-                                .map(h -> h.writtenWhole()
+                                .map(h -> h.isReplacement()
                                         || (h.before().epoch() == i.epoch()
                                                 && h.before().chain() == i.chain()))
                                 .orElse(false)));
     }
 
-    private void takeIndexed(Candidate candidate, SealedIndex index) {
-        Segment segment =
+    private void takeIndexed(SegmentFile candidate, SegmentIndexFile index) {
+        LogSegment segment =
                 segment(candidate, index.index(), index.endPosition(), index.lastIndex(), index.chain(), index.cuts());
         segments.add(segment);
         last = segment.asPredecessor();
@@ -272,10 +273,15 @@ final class LogRecovery {
         }
     }
 
-    private Segment segment(
-            Candidate from, SegmentIndex index, long endPosition, long lastIndex, int chain, Batch.Cuts cuts) {
-        Segment segment =
-                new Segment(disk, folder.resolve(from.name()), from.header().orElseThrow(), index);
+    private LogSegment segment(
+            SegmentFile from,
+            SegmentIndex index,
+            long endPosition,
+            long lastIndex,
+            int chain,
+            SegmentRecordHeader.TruncationSummary cuts) {
+        LogSegment segment =
+                new LogSegment(disk, folder.resolve(from.name()), from.header().orElseThrow(), index);
         segment.endPosition = endPosition;
         segment.lastIndex = lastIndex;
         segment.chain = chain;
@@ -283,38 +289,40 @@ final class LogRecovery {
         return segment;
     }
 
-    private boolean takeScanned(Candidate candidate, Optional<Candidate> next) throws IOException {
+    private boolean takeScanned(SegmentFile candidate, Optional<SegmentFile> next) throws IOException {
         try (Disk.DiskFile file = disk.open(folder.resolve(candidate.name()), false)) {
             return takeScanned(candidate, file, next);
         }
     }
 
-    private boolean takeScanned(Candidate candidate, Disk.DiskFile file, Optional<Candidate> next) throws IOException {
+    private boolean takeScanned(SegmentFile candidate, Disk.DiskFile file, Optional<SegmentFile> next)
+            throws IOException {
         SegmentHeader header = candidate.header().orElseThrow();
         long sizeBytes = file.sizeBytes();
-        SegmentScan.Proof proof = SegmentScan.Proof.NONE;
+        SegmentScanner.DurabilityProof proof = SegmentScanner.DurabilityProof.NONE;
         long bodiesFrom = 0;
         if (next.isPresent()) {
             // A segment is created only after the previous one is durable.
-            proof = new SegmentScan.Proof(
+            proof = new SegmentScanner.DurabilityProof(
                     Long.MAX_VALUE,
                     next.get().firstIndex() - 1,
                     next.get()
                             .header()
                             .map(SegmentHeader::before)
                             .filter(b -> b.epoch() == header.epoch())
-                            .map(SegmentHeader.Predecessor::cuts)
-                            .orElse(Batch.Cuts.UNKNOWN));
+                            .map(SegmentHeader.PreviousSegment::cuts)
+                            .orElse(SegmentRecordHeader.TruncationSummary.UNKNOWN));
         } else if (mark.isPresent() && mark.get().epoch() == header.epoch()) {
-            proof = new SegmentScan.Proof(
+            proof = new SegmentScanner.DurabilityProof(
                     mark.get().position(), mark.get().lastIndex(), mark.get().cuts());
             bodiesFrom = mark.get().position() - CHECKED_BYTES;
         }
-        SegmentScan scan = new SegmentScan(
-                        new SegmentScan.ScannedFile(file, candidate.name()), header, proof, sizeBytes, bodiesFrom)
+        SegmentScanner scan = new SegmentScanner(
+                        new SegmentScanner.ScannedFile(file, candidate.name()), header, proof, sizeBytes, bodiesFrom)
                 .run();
-        Batch.Cuts cuts = proof.cuts().count() > scan.cuts().count() ? proof.cuts() : scan.cuts();
-        Segment segment = segment(candidate, scan.index, scan.position(), scan.lastIndex(), scan.chain(), cuts);
+        SegmentRecordHeader.TruncationSummary cuts =
+                proof.cuts().count() > scan.cuts().count() ? proof.cuts() : scan.cuts();
+        LogSegment segment = segment(candidate, scan.index, scan.position(), scan.lastIndex(), scan.chain(), cuts);
         last = segment.asPredecessor();
         segments.add(segment);
         addTerms(scan.terms);
@@ -325,7 +333,7 @@ final class LogRecovery {
         nextIndex = scan.lastIndex() + 1;
         // If the next segment predates the truncation, its header records fewer truncations for this segment.
         boolean truncated = scan.endsWithTruncation()
-                && next.flatMap(Candidate::header)
+                && next.flatMap(SegmentFile::header)
                         .map(h -> h.before().epoch() == header.epoch()
                                 && h.before().cuts().count() < scan.cuts().count())
                         .orElse(false);
@@ -348,7 +356,7 @@ final class LogRecovery {
             }
             // Rewrite the tail so that it is really durable. It may be only in the page cache: the previous process may
             // have died before its fsync, or a failed fsync may have marked unwritten pages as clean.
-            Rewrite.run(
+            SegmentTailRewriter.run(
                     disk,
                     folder,
                     file,
@@ -363,7 +371,7 @@ final class LogRecovery {
 
     private void damaged(String file, long toIndex, String detail) {
         if (toIndex >= nextIndex) {
-            damage.add(new Damage(file, nextIndex, toIndex, detail));
+            damage.add(new CorruptRange(file, nextIndex, toIndex, detail));
             nextIndex = toIndex + 1;
         }
     }
@@ -375,11 +383,11 @@ final class LogRecovery {
     void discardLeftovers() throws IOException {
         // Delete from the end and fsync each deletion, so that a crash leaves no gap after the truncated segment.
         for (int i = leftovers.size() - 1; i >= 0; i--) {
-            Candidate leftover = leftovers.get(i);
+            SegmentFile leftover = leftovers.get(i);
             log.info("segment deleted to complete an interrupted truncation file={}", leftover.name());
-            disk.delete(folder.resolve(Segment.name(leftover.firstIndex()) + Segment.INDEX_SUFFIX));
+            disk.delete(folder.resolve(LogSegment.name(leftover.firstIndex()) + LogSegment.INDEX_SUFFIX));
             disk.delete(folder.resolve(leftover.name()));
-            disk.syncFolder(folder);
+            disk.syncDirectory(folder);
         }
     }
 
@@ -388,40 +396,41 @@ final class LogRecovery {
         if (mark.isEmpty()) {
             return;
         }
-        TailMark tail = mark.get();
+        LogTailMark tail = mark.get();
         boolean there = segments.stream().anyMatch(s -> s.header.epoch() == tail.epoch());
         if (!there && tail.lastIndex() >= nextIndex) {
             writable = false;
             damaged(
-                    Segment.name(tail.segmentIndex()) + Segment.SUFFIX,
+                    LogSegment.name(tail.segmentIndex()) + LogSegment.SUFFIX,
                     tail.lastIndex(),
                     "the last segment is missing");
         }
     }
 
     /** Restores memberships whose entries are lost from the membership file, in case no segment header has them. */
-    private void knowLostConfigs() throws IOException {
+    private void restoreLostConfigs() throws IOException {
         if (recorded.isEmpty() && !damage.isEmpty()) {
             throw MembershipFile.unreadable(folder);
         }
-        for (ConfigAt config : recorded.orElse(List.of())) {
+        for (IndexedMembership config : recorded.orElse(List.of())) {
             boolean known = configs.stream().anyMatch(c -> c.index() == config.index());
             if (!known && isLost(config.index()) && config.index() < nextIndex) {
                 configs.add(config);
             }
         }
-        configs.sort(Comparator.comparingLong(ConfigAt::index));
+        configs.sort(Comparator.comparingLong(IndexedMembership::index));
         configs.retainAll(configsFrom(firstIndex, configs));
     }
 
     /** Creates a new active segment, because the last file cannot be appended to. */
-    private void startBehindTheGap() throws IOException {
+    private void startAfterGap() throws IOException {
         long term = terms.isEmpty() ? 0 : terms.get(terms.size() - 1).term();
         if (mark.isPresent() && mark.get().lastIndex() == nextIndex - 1) {
             term = mark.get().lastTerm();
         }
-        Optional<ConfigAt> config = configs.isEmpty() ? Optional.empty() : Optional.of(configs.get(configs.size() - 1));
-        Segment segment = newSegment(files, nextIndex, term, last, config);
+        Optional<IndexedMembership> config =
+                configs.isEmpty() ? Optional.empty() : Optional.of(configs.get(configs.size() - 1));
+        LogSegment segment = newSegment(files, nextIndex, term, last, config);
         segments.add(segment);
         if (terms.isEmpty()) {
             terms.add(new TermStart(nextIndex - 1, term)); // A guess, because the real term is lost.
@@ -433,15 +442,15 @@ final class LogRecovery {
     // Helpers shared with SegmentedLog.
 
     /** Creates an empty segment. The file gets its final name only after its header is durable. */
-    static Segment newSegment(
-            SegmentedLog.LogFiles files,
+    static LogSegment newSegment(
+            SegmentedLog.LogDirectory files,
             long firstIndex,
             long prevTerm,
-            SegmentHeader.Predecessor before,
-            Optional<ConfigAt> config)
+            SegmentHeader.PreviousSegment before,
+            Optional<IndexedMembership> config)
             throws IOException {
         SegmentHeader header = new SegmentHeader(files.epochs().getAsLong(), firstIndex, prevTerm, before, config);
-        String name = Segment.name(firstIndex) + Segment.SUFFIX;
+        String name = LogSegment.name(firstIndex) + LogSegment.SUFFIX;
         ByteBuffer bytes = header.encode();
         if (!files.spares().begin(name, bytes)) {
             AtomicFile.replace(files.disk(), files.folder(), name, bytes);
@@ -449,7 +458,7 @@ final class LogRecovery {
         Path path = files.folder().resolve(name);
         SegmentIndex index = new SegmentIndex();
         index.add(firstIndex, SegmentHeader.BYTES);
-        Segment segment = new Segment(files.disk(), path, header, index);
+        LogSegment segment = new LogSegment(files.disk(), path, header, index);
         segment.endPosition = SegmentHeader.BYTES;
         segment.lastIndex = firstIndex - 1;
         segment.chain = before.chain();
@@ -459,9 +468,10 @@ final class LogRecovery {
     /**
      * Writes a sealed segment's index file. A full disk is tolerated, because a segment without an index is scanned.
      */
-    static void saveIndex(Disk disk, Path folder, Segment segment, List<TermStart> terms, List<ConfigAt> configs)
+    static void saveIndex(
+            Disk disk, Path folder, LogSegment segment, List<TermStart> terms, List<IndexedMembership> configs)
             throws IOException {
-        SealedIndex index = new SealedIndex(
+        SegmentIndexFile index = new SegmentIndexFile(
                 segment.header.epoch(),
                 segment.lastIndex,
                 segment.endPosition,
@@ -482,14 +492,14 @@ final class LogRecovery {
     }
 
     /** Returns the membership in effect before the index, followed by all later memberships. */
-    static List<ConfigAt> configsFrom(long index, List<ConfigAt> all) {
-        List<ConfigAt> result = new ArrayList<>();
-        configInFrontOf(index, all).ifPresent(result::add);
+    static List<IndexedMembership> configsFrom(long index, List<IndexedMembership> all) {
+        List<IndexedMembership> result = new ArrayList<>();
+        configBefore(index, all).ifPresent(result::add);
         all.stream().filter(c -> c.index() >= index).forEach(result::add);
         return List.copyOf(result);
     }
 
-    static Optional<ConfigAt> configInFrontOf(long index, List<ConfigAt> all) {
+    static Optional<IndexedMembership> configBefore(long index, List<IndexedMembership> all) {
         return all.stream().filter(c -> c.index() < index).reduce((older, newer) -> newer);
     }
 }

@@ -1,7 +1,7 @@
 package io.argosy.raft.storage;
 
 import io.argosy.raft.Membership;
-import io.argosy.raft.core.RestoredState.ConfigAt;
+import io.argosy.raft.core.RestoredRaftState.IndexedMembership;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.BufferUnderflowException;
@@ -31,30 +31,30 @@ final class MembershipFile implements Closeable {
 
     private final TwoSlotFile file;
     private final boolean rebuilt;
-    private List<ConfigAt> newest;
+    private List<IndexedMembership> newest;
     /** The list passed to the last {@link #save}. */
-    private List<ConfigAt> seen = List.of();
+    private List<IndexedMembership> seen = List.of();
 
-    private MembershipFile(TwoSlotFile file, boolean rebuilt, List<ConfigAt> newest) {
+    private MembershipFile(TwoSlotFile file, boolean rebuilt, List<IndexedMembership> newest) {
         this.file = file;
         this.rebuilt = rebuilt;
         this.newest = newest;
     }
 
     /** Creates and fsyncs the file. The caller must fsync the directory. */
-    static MembershipFile create(Disk disk, Path folder, List<ConfigAt> configs) throws IOException {
+    static MembershipFile create(Disk disk, Path folder, List<IndexedMembership> configs) throws IOException {
         return create(disk, folder, false, configs);
     }
 
     /** Recreates an unreadable file from the memberships in the log. */
-    static MembershipFile rebuild(Disk disk, Path folder, List<ConfigAt> configs) throws IOException {
+    static MembershipFile rebuild(Disk disk, Path folder, List<IndexedMembership> configs) throws IOException {
         log.error("the membership file of the log is missing or unreadable folder={}", folder);
         MembershipFile result = create(disk, folder, true, configs);
-        disk.syncFolder(folder);
+        disk.syncDirectory(folder);
         return result;
     }
 
-    private static MembershipFile create(Disk disk, Path folder, boolean rebuilt, List<ConfigAt> configs)
+    private static MembershipFile create(Disk disk, Path folder, boolean rebuilt, List<IndexedMembership> configs)
             throws IOException {
         MembershipFile result = new MembershipFile(
                 TwoSlotFile.create(disk, folder.resolve(NAME), MAGIC, SLOT_BYTES), rebuilt, newestOf(configs));
@@ -69,7 +69,7 @@ final class MembershipFile implements Closeable {
             return Optional.empty();
         }
         TwoSlotFile file = TwoSlotFile.open(disk, path, MAGIC, SLOT_BYTES);
-        Optional<List<ConfigAt>> value = file.value().flatMap(MembershipFile::decode);
+        Optional<List<IndexedMembership>> value = file.value().flatMap(MembershipFile::decode);
         if (value.isEmpty()) {
             file.close();
             return Optional.empty();
@@ -80,8 +80,8 @@ final class MembershipFile implements Closeable {
         return Optional.of(result);
     }
 
-    static DamagedStoreException unreadable(Path folder) {
-        return new DamagedStoreException(folder.resolve(NAME)
+    static CorruptStoreException unreadable(Path folder) {
+        return new CorruptStoreException(folder.resolve(NAME)
                 + " is missing or unreadable in both copies, and the log has missing entries: the current"
                 + " membership is unknown. Restore the directory, or remove the replica from its group and"
                 + " add it again empty.");
@@ -93,16 +93,16 @@ final class MembershipFile implements Closeable {
     }
 
     /** Returns the memberships in index order. Any beyond the end of the log are obsolete. */
-    List<ConfigAt> newest() {
+    List<IndexedMembership> newest() {
         return newest;
     }
 
     /** Durably saves the newest memberships. Does nothing if the list is the same as in the last call. */
-    void save(List<ConfigAt> configs) throws IOException {
+    void save(List<IndexedMembership> configs) throws IOException {
         if (configs == seen) {
             return;
         }
-        List<ConfigAt> next = newestOf(configs);
+        List<IndexedMembership> next = newestOf(configs);
         if (!next.equals(newest)) {
             newest = next;
             write();
@@ -110,29 +110,29 @@ final class MembershipFile implements Closeable {
         seen = configs;
     }
 
-    /** Merges a snapshot's membership as {@link #known} does, and saves the result. */
-    void know(SnapshotManifest snapshot) throws IOException {
-        save(known(newest, snapshot));
+    /** Merges a snapshot's membership as {@link #merged} does, and saves the result. */
+    void merge(SnapshotManifest snapshot) throws IOException {
+        save(merged(newest, snapshot));
     }
 
     /**
      * Returns the memberships with the snapshot's membership merged in. It overrides any later membership up to the
      * snapshot's index, because the log may have missing entries.
      */
-    static List<ConfigAt> known(List<ConfigAt> configs, SnapshotManifest snapshot) {
+    static List<IndexedMembership> merged(List<IndexedMembership> configs, SnapshotManifest snapshot) {
         if (snapshot.config().isEmpty()) {
             return configs;
         }
-        ConfigAt inForce = snapshot.config().get();
-        List<ConfigAt> result = new ArrayList<>(configs);
+        IndexedMembership inForce = snapshot.config().get();
+        List<IndexedMembership> result = new ArrayList<>(configs);
         result.removeIf(c -> c.index() >= inForce.index() && c.index() <= snapshot.index());
         result.add(inForce);
-        result.sort(Comparator.comparingLong(ConfigAt::index));
+        result.sort(Comparator.comparingLong(IndexedMembership::index));
         return List.copyOf(result);
     }
 
     /** Verifies both slots and rewrites them if they are corrupt. Returns whether they were rewritten. */
-    boolean renewed() throws IOException {
+    boolean repairIfCorrupt() throws IOException {
         if (file.isAsWritten()) {
             return false;
         }
@@ -140,27 +140,27 @@ final class MembershipFile implements Closeable {
         return true;
     }
 
-    private static List<ConfigAt> newestOf(List<ConfigAt> configs) {
+    private static List<IndexedMembership> newestOf(List<IndexedMembership> configs) {
         return List.copyOf(configs.subList(Math.max(0, configs.size() - KEPT), configs.size()));
     }
 
     private void write() throws IOException {
         ByteBuffer value = ByteBuffer.allocate(KEPT * (8 + 4 + Membership.ENCODED_BYTES_MAX));
-        for (ConfigAt config : newest) {
+        for (IndexedMembership config : newest) {
             ByteBuffer members = config.membership().encode();
             value.putLong(config.index()).putInt(members.remaining()).put(members);
         }
         value.flip();
-        file.fill(value);
+        file.saveBoth(value);
     }
 
-    private static Optional<List<ConfigAt>> decode(ByteBuffer in) {
-        List<ConfigAt> result = new ArrayList<>();
+    private static Optional<List<IndexedMembership>> decode(ByteBuffer in) {
+        List<IndexedMembership> result = new ArrayList<>();
         try {
             while (in.hasRemaining()) {
                 long index = in.getLong();
                 int bytes = in.getInt();
-                result.add(new ConfigAt(index, Membership.decode(in.slice(in.position(), bytes))));
+                result.add(new IndexedMembership(index, Membership.decode(in.slice(in.position(), bytes))));
                 in.position(in.position() + bytes);
             }
         } catch (BufferUnderflowException | IllegalArgumentException | IndexOutOfBoundsException e) {

@@ -1,6 +1,6 @@
 package io.argosy.raft.storage;
 
-import io.argosy.raft.core.RestoredState.ConfigAt;
+import io.argosy.raft.core.RestoredRaftState.IndexedMembership;
 import io.argosy.raft.storage.SnapshotManifest.SnapshotFile;
 import java.io.Closeable;
 import java.io.IOException;
@@ -27,7 +27,7 @@ public final class OutgoingSnapshot implements Closeable {
     }
 
     /** Builds the manifest by computing the checksum of every file in the directory. */
-    static OutgoingSnapshot of(Disk disk, Path folder, long index, long term, Optional<ConfigAt> config)
+    static OutgoingSnapshot of(Disk disk, Path folder, long index, long term, Optional<IndexedMembership> config)
             throws IOException {
         List<SnapshotFile> found = new ArrayList<>();
         for (String name : disk.list(folder)) {
@@ -69,6 +69,6 @@ public final class OutgoingSnapshot implements Closeable {
     /** Deletes the snapshot's files. */
     @Override
     public void close() throws IOException {
-        IncomingSnapshot.deleteFolder(disk, folder);
+        IncomingSnapshot.deleteDirectory(disk, folder);
     }
 }

@@ -1,10 +1,10 @@
 package io.argosy.raft.storage;
 
-import io.argosy.raft.Entry;
-import io.argosy.raft.RaftStatus.Damage;
+import io.argosy.raft.LogEntry;
+import io.argosy.raft.RaftStatus.CorruptRange;
 import io.argosy.raft.core.IndexRange;
-import io.argosy.raft.core.RestoredState.ConfigAt;
-import io.argosy.raft.core.RestoredState.TermStart;
+import io.argosy.raft.core.RestoredRaftState.IndexedMembership;
+import io.argosy.raft.core.RestoredRaftState.TermStart;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -26,10 +26,10 @@ public interface RaftLog extends Closeable {
     List<TermStart> terms();
 
     /** Returns the membership in effect before the first index and all memberships in the log, in index order. */
-    List<ConfigAt> configs();
+    List<IndexedMembership> configs();
 
     /** Appends entries that directly follow {@link #lastIndex()} as one batch. They are durable after {@link #sync}. */
-    void append(List<Entry> entries) throws IOException;
+    void append(List<LogEntry> entries) throws IOException;
 
     /** Sets whether the following appends may bypass the page cache. They may until this method is called. */
     void allowDirectIo(boolean allowed);
@@ -61,34 +61,34 @@ public interface RaftLog extends Closeable {
      *
      * @return false if there were none
      */
-    boolean giveUpSpares() throws IOException;
+    boolean deleteSpares() throws IOException;
 
     /**
      * Reads at least one entry, and further entries until {@code bytesMax} or the end of the log is reached.
      *
-     * @throws io.argosy.raft.RaftNode.DamagedEntryException if the first entry fails its checksum; the corruption is
+     * @throws io.argosy.raft.RaftNode.CorruptEntryException if the first entry fails its checksum; the corruption is
      *     recorded in {@link #damage()}
      * @throws io.argosy.raft.RaftNode.TrimmedException if the first entry was trimmed
      * @throws IllegalArgumentException if {@code fromIndex} is beyond the last index
      */
-    List<Entry> read(long fromIndex, int bytesMax) throws IOException;
+    List<LogEntry> read(long fromIndex, int bytesMax) throws IOException;
 
     /**
      * Reads the entries at the ascending indexes in [from, to) of the array, combining nearby reads. Returns as many of
      * the first entries as fit into the buffer, and at least one.
      *
      * @param room the buffer to read into, of which the payloads are views; an entry that does not fit gets its own
-     * @throws io.argosy.raft.RaftNode.DamagedEntryException if the first entry is corrupt
+     * @throws io.argosy.raft.RaftNode.CorruptEntryException if the first entry is corrupt
      * @throws io.argosy.raft.RaftNode.TrimmedException if the first entry was trimmed
      * @throws IllegalArgumentException if the first entry is beyond the last index
      */
-    List<Entry> read(long[] indexes, int from, int to, ByteBuffer room) throws IOException;
+    List<LogEntry> read(long[] indexes, int from, int to, ByteBuffer room) throws IOException;
 
     /**
      * Returns the first index after the oldest {@code bytes} of the log, or the last index if the log is smaller.
      * Within a segment, the result is an estimate that assumes equally large entries. Thread-safe.
      */
-    long indexBehind(long bytes);
+    long indexAfterBytes(long bytes);
 
     /** Returns the first index of the segment that contains the index, where a peer should start copying. */
     long segmentStart(long index);
@@ -100,7 +100,7 @@ public interface RaftLog extends Closeable {
      * Like {@link #termKnown}, for the entry before the index. If that entry is just before the log, only the first
      * segment's header has its term.
      */
-    boolean isTermKnownInFrontOf(long index);
+    boolean isPrevTermKnown(long index);
 
     /**
      * Returns the ranges of sealed segments to rewrite: those with corrupt entries, oldest first, and then those with a
@@ -109,7 +109,7 @@ public interface RaftLog extends Closeable {
     List<IndexRange> patchRanges();
 
     /** Returns the ranges that are known to be corrupt. */
-    List<Damage> damage();
+    List<CorruptRange> damage();
 
     /**
      * Returns whether the entry is corrupt and nothing proves that it was ever durable locally. It may be a torn write
@@ -120,7 +120,7 @@ public interface RaftLog extends Closeable {
     /**
      * Returns the segments that have a corrupt header copy or trailer but intact entries. They must also be rewritten.
      */
-    List<String> worn();
+    List<String> degradedFiles();
 
     /** Verifies all segments in one pass, and records any corruption. */
     void verify() throws IOException;

@@ -3,7 +3,7 @@ package io.argosy.raft.storage;
 import io.argosy.raft.Membership;
 import io.argosy.raft.core.HardState;
 import io.argosy.raft.core.IndexRange;
-import io.argosy.raft.core.RestoredState;
+import io.argosy.raft.core.RestoredRaftState;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -46,10 +46,10 @@ public interface ReplicaStore extends Closeable {
      *
      * @param appliedIndex the index that is durable in the state machine, which proves that it was committed
      */
-    RestoredState restored(long appliedIndex) throws IOException;
+    RestoredRaftState restored(long appliedIndex) throws IOException;
 
     /** Returns the group's initial membership, as given to {@link #adopt}, even after entry 1 is trimmed. */
-    Optional<Membership> founding();
+    Optional<Membership> initialMembership();
 
     /**
      * Joins this empty store to a group by durably writing the group UUID and entry 1 (the membership, in term 0).
@@ -69,13 +69,13 @@ public interface ReplicaStore extends Closeable {
 
     /**
      * Returns the snapshot that was published but not fully installed before the last shutdown. The log is already
-     * adjusted. The caller must first restore the state machine from {@link #snapshotFolder()}, and then call
+     * adjusted. The caller must first restore the state machine from {@link #snapshotDirectory()}, and then call
      * {@link #discardSnapshot()}.
      */
     Optional<SnapshotManifest> publishedSnapshot();
 
     /** Returns the directory that contains a downloaded snapshot until it is installed. */
-    Path snapshotFolder();
+    Path snapshotDirectory();
 
     /** Starts receiving a snapshot, deleting any earlier one. Only one can be in progress, on a single thread. */
     IncomingSnapshot receiveSnapshot(SnapshotManifest manifest) throws IOException;
@@ -102,33 +102,33 @@ public interface ReplicaStore extends Closeable {
      *
      * @param prevTerm the term of the entry before the range
      */
-    LogPatch beginPatch(IndexRange range, long prevTerm) throws IOException;
+    ReplacementSegment beginPatch(IndexRange range, long prevTerm) throws IOException;
 
     /**
      * Moves a sealed patch into the log. Writer thread only; durable on return.
      *
      * @return false if the patch is unusable, because the log has changed or the patch does not fit
      */
-    boolean insert(LogPatch patch) throws IOException;
+    boolean insert(ReplacementSegment patch) throws IOException;
 
     /** Rolls to a new segment if the active one is corrupt, so that it can be patched. Writer thread only. */
     void sealDamaged() throws IOException;
 
     /** Starts verifying all stored segments. Only one check can be in progress, on a single thread. */
-    StoreCheck beginCheck();
+    LogVerifier beginCheck();
 
     /**
      * Verifies the identity, hard state, tail mark and membership files, and rewrites corrupt ones from memory. Writer
      * thread only.
      *
-     * @param indexes the {@link StoreCheck#badIndexes()}, which are also rewritten
+     * @param indexes the {@link LogVerifier#badIndexes()}, which are also rewritten
      * @return the names of the rewritten files
      */
-    List<String> renewSmallFiles(List<String> indexes) throws IOException;
+    List<String> repairMetadata(List<String> indexes) throws IOException;
 
     /** Returns the path at which the state machine writes a snapshot for peers, after deleting its contents. */
-    Path checkpointFolder() throws IOException;
+    Path checkpointDirectory() throws IOException;
 
-    /** Builds the manifest for the snapshot in {@link #checkpointFolder()}, which reads all its files. */
+    /** Builds the manifest for the snapshot in {@link #checkpointDirectory()}, which reads all its files. */
     OutgoingSnapshot offerSnapshot(long index) throws IOException;
 }

@@ -1,6 +1,6 @@
 package io.argosy.raft.storage;
 
-import io.argosy.raft.Entry;
+import io.argosy.raft.LogEntry;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -11,43 +11,44 @@ import java.util.function.Consumer;
 public final class SegmentDump {
 
     /** An item found in the file. Items are reported in file order. */
-    public sealed interface Item {
+    public sealed interface DumpItem {
         long position();
     }
 
     /** The segment header. */
-    public record Segment(long position, long firstIndex, long epoch, long prevTerm) implements Item {}
+    public record FileHeader(long position, long firstIndex, long epoch, long prevTerm) implements DumpItem {}
 
     /** A record header, which is followed by the record's entries. */
-    public record RecordHead(long position, long firstIndex, long lastIndex, long term, int bytes) implements Item {}
+    public record RecordHead(long position, long firstIndex, long lastIndex, long term, int bytes)
+            implements DumpItem {}
 
     /** A truncation record, which invalidates the earlier entries at and after the index. */
-    public record Truncation(long position, long fromIndex) implements Item {}
+    public record Truncation(long position, long fromIndex) implements DumpItem {}
 
     /** An intact log entry. */
-    public record Found(long position, Entry entry) implements Item {}
+    public record IntactEntry(long position, LogEntry entry) implements DumpItem {}
 
     /** Corrupt data that is neither a valid record nor zeros. */
-    public record Damaged(long position, String detail) implements Item {}
+    public record CorruptData(long position, String detail) implements DumpItem {}
 
     /** Non-zero data after the last record: a torn or corrupt write, or the old contents of a reused file. */
-    public record Rest(long position) implements Item {}
+    public record TrailingData(long position) implements DumpItem {}
 
     private static final int WINDOW_BYTES = 1 << 20;
 
     private final Disk.DiskFile file;
-    private final Consumer<Item> sink;
+    private final Consumer<DumpItem> sink;
     private final Checksums checksums = new Checksums();
     private final long end;
 
-    private SegmentDump(Disk.DiskFile file, Consumer<Item> sink) throws IOException {
+    private SegmentDump(Disk.DiskFile file, Consumer<DumpItem> sink) throws IOException {
         this.file = file;
         this.sink = sink;
         this.end = file.sizeBytes();
     }
 
     /** Passes every item in the file to the sink. */
-    public static void read(Disk disk, Path file, Consumer<Item> sink) throws IOException {
+    public static void read(Disk disk, Path file, Consumer<DumpItem> sink) throws IOException {
         try (Disk.DiskFile open = disk.open(file, false)) {
             new SegmentDump(open, sink).run();
         }
@@ -56,24 +57,24 @@ public final class SegmentDump {
     private void run() throws IOException {
         Optional<SegmentHeader> header = SegmentHeader.read(file);
         if (header.isEmpty()) {
-            sink.accept(new Damaged(
+            sink.accept(new CorruptData(
                     0, "segment header is unreadable in both copies: the file is not a segment, or is corrupt"));
             return;
         }
         long epoch = header.get().epoch();
         sink.accept(
-                new Segment(0, header.get().firstIndex(), epoch, header.get().prevTerm()));
+                new FileHeader(0, header.get().firstIndex(), epoch, header.get().prevTerm()));
         int chain = header.get().before().chain();
         long position = SegmentHeader.BYTES;
-        while (position + Batch.OVERHEAD_BYTES <= end) {
-            Optional<Batch> batch = head(position, epoch);
+        while (position + SegmentRecordHeader.OVERHEAD_BYTES <= end) {
+            Optional<SegmentRecordHeader> batch = head(position, epoch);
             if (batch.isEmpty() || position + batch.get().unpaddedBytes() > end) {
-                long next = nextHead(position + Batch.SECTOR_BYTES, epoch);
+                long next = nextHead(position + SegmentRecordHeader.SECTOR_BYTES, epoch);
                 if (!isZero(position, next)) {
                     sink.accept(
                             next == end
-                                    ? new Rest(position)
-                                    : new Damaged(position, "no intact record up to position " + next));
+                                    ? new TrailingData(position)
+                                    : new CorruptData(position, "no intact record up to position " + next));
                 }
                 position = next;
                 if (position < end) {
@@ -82,7 +83,7 @@ public final class SegmentDump {
                 continue;
             }
             if (batch.get().prevChain() != chain) {
-                sink.accept(new Damaged(position, "does not follow the record before it"));
+                sink.accept(new CorruptData(position, "does not follow the record before it"));
             }
             chain = batch.get().crc();
             record(position, batch.get());
@@ -90,8 +91,9 @@ public final class SegmentDump {
         }
     }
 
-    private Optional<Batch> head(long position, long epoch) throws IOException {
-        return Batch.decode(load(position, Batch.HEAD_BYTES), 0, checksums, epoch, position);
+    private Optional<SegmentRecordHeader> head(long position, long epoch) throws IOException {
+        return SegmentRecordHeader.decode(
+                load(position, SegmentRecordHeader.HEAD_BYTES), 0, checksums, epoch, position);
     }
 
     private ByteBuffer load(long position, int bytes) throws IOException {
@@ -100,27 +102,27 @@ public final class SegmentDump {
         return buffer.clear();
     }
 
-    private void record(long position, Batch batch) throws IOException {
-        if (batch.kind() == Batch.Kind.TRUNCATE) {
+    private void record(long position, SegmentRecordHeader batch) throws IOException {
+        if (batch.kind() == SegmentRecordHeader.RecordKind.TRUNCATE) {
             sink.accept(new Truncation(position, batch.firstIndex()));
             return;
         }
         sink.accept(new RecordHead(position, batch.firstIndex(), batch.lastIndex(), batch.term(), batch.recordBytes()));
-        long bodyPosition = position + Batch.HEAD_BYTES;
+        long bodyPosition = position + SegmentRecordHeader.HEAD_BYTES;
         ByteBuffer body = load(bodyPosition, batch.bodyBytes());
         while (body.hasRemaining()) {
             int frame = body.position();
-            Entry.Decoded decoded = Entry.decode(body);
-            if (decoded instanceof Entry.Decoded.Whole whole) {
-                sink.accept(new Found(bodyPosition + frame, whole.entry()));
-            } else if (decoded instanceof Entry.Decoded.BadPayload bad) {
-                sink.accept(new Damaged(
+            LogEntry.DecodeResult decoded = LogEntry.decode(body);
+            if (decoded instanceof LogEntry.DecodeResult.Whole whole) {
+                sink.accept(new IntactEntry(bodyPosition + frame, whole.entry()));
+            } else if (decoded instanceof LogEntry.DecodeResult.BadPayload bad) {
+                sink.accept(new CorruptData(
                         bodyPosition + frame,
                         "payload of index " + bad.index() + " at term " + bad.term() + " fails its checksum, "
                                 + bad.payloadBytes() + " bytes"));
-                body.position(frame + Entry.HEADER_BYTES + bad.payloadBytes());
+                body.position(frame + LogEntry.HEADER_BYTES + bad.payloadBytes());
             } else {
-                sink.accept(new Damaged(
+                sink.accept(new CorruptData(
                         bodyPosition + frame,
                         "the rest of this record, up to index " + batch.lastIndex() + ", cannot be parsed"));
                 return;
@@ -129,7 +131,9 @@ public final class SegmentDump {
     }
 
     private long nextHead(long from, long epoch) throws IOException {
-        for (long position = from; position + Batch.HEAD_BYTES <= end; position += Batch.SECTOR_BYTES) {
+        for (long position = from;
+                position + SegmentRecordHeader.HEAD_BYTES <= end;
+                position += SegmentRecordHeader.SECTOR_BYTES) {
             if (head(position, epoch).isPresent()) {
                 return position;
             }

@@ -1,7 +1,7 @@
 package io.argosy.raft.storage;
 
 import io.argosy.raft.Membership;
-import io.argosy.raft.core.RestoredState.ConfigAt;
+import io.argosy.raft.core.RestoredRaftState.IndexedMembership;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Optional;
@@ -14,7 +14,8 @@ import java.util.Optional;
  * @param before the previous segment
  * @param config the membership in effect before the first index
  */
-record SegmentHeader(long epoch, long firstIndex, long prevTerm, Predecessor before, Optional<ConfigAt> config) {
+record SegmentHeader(
+        long epoch, long firstIndex, long prevTerm, PreviousSegment before, Optional<IndexedMembership> config) {
 
     /**
      * The state of the previous segment at the time when this segment was created.
@@ -23,10 +24,11 @@ record SegmentHeader(long epoch, long firstIndex, long prevTerm, Predecessor bef
      * @param chain the checksum of its last record header
      * @param cuts its truncations
      */
-    record Predecessor(long epoch, int chain, Batch.Cuts cuts) {
-        static final Predecessor NONE = new Predecessor(0, 0, Batch.Cuts.NONE);
+    record PreviousSegment(long epoch, int chain, SegmentRecordHeader.TruncationSummary cuts) {
+        static final PreviousSegment NONE = new PreviousSegment(0, 0, SegmentRecordHeader.TruncationSummary.NONE);
         /** Marks a segment that was written in one piece to replace a corrupt or missing segment. */
-        static final Predecessor WRITTEN_WHOLE = new Predecessor(0, 0, Batch.Cuts.UNKNOWN);
+        static final PreviousSegment WRITTEN_WHOLE =
+                new PreviousSegment(0, 0, SegmentRecordHeader.TruncationSummary.UNKNOWN);
     }
 
     static final int COPY_BYTES = 4096;
@@ -35,11 +37,12 @@ record SegmentHeader(long epoch, long firstIndex, long prevTerm, Predecessor bef
 
     private static final int MAGIC = 0x41524753;
     private static final int VERSION = 1;
-    private static final int FIXED_BYTES = 4 + 4 + 8 + 8 + 8 + 8 + 4 + Batch.Cuts.BYTES + 8 + 4;
+    private static final int FIXED_BYTES =
+            4 + 4 + 8 + 8 + 8 + 8 + 4 + SegmentRecordHeader.TruncationSummary.BYTES + 8 + 4;
 
     /** Returns whether this is a replacement segment, which was fully durable before it was renamed into place. */
-    boolean writtenWhole() {
-        return before.equals(Predecessor.WRITTEN_WHOLE);
+    boolean isReplacement() {
+        return before.equals(PreviousSegment.WRITTEN_WHOLE);
     }
 
     ByteBuffer encode() {
@@ -56,7 +59,7 @@ record SegmentHeader(long epoch, long firstIndex, long prevTerm, Predecessor bef
                 .putLong(before.epoch())
                 .putInt(before.chain());
         before.cuts().encode(copy);
-        copy.putLong(config.map(ConfigAt::index).orElse(0L))
+        copy.putLong(config.map(IndexedMembership::index).orElse(0L))
                 .putInt(members.remaining())
                 .put(members);
         copy.putInt(COPY_BYTES - 4, Checksums.of(copy, 0, COPY_BYTES - 4)).clear();
@@ -87,12 +90,14 @@ record SegmentHeader(long epoch, long firstIndex, long prevTerm, Predecessor bef
         long epoch = in.getLong();
         long firstIndex = in.getLong();
         long prevTerm = in.getLong();
-        Predecessor before = new Predecessor(in.getLong(), in.getInt(), Batch.Cuts.decode(in));
+        PreviousSegment before =
+                new PreviousSegment(in.getLong(), in.getInt(), SegmentRecordHeader.TruncationSummary.decode(in));
         long configIndex = in.getLong();
         int membersBytes = in.getInt();
-        Optional<ConfigAt> config = membersBytes == 0
+        Optional<IndexedMembership> config = membersBytes == 0
                 ? Optional.empty()
-                : Optional.of(new ConfigAt(configIndex, Membership.decode(in.slice(in.position(), membersBytes))));
+                : Optional.of(
+                        new IndexedMembership(configIndex, Membership.decode(in.slice(in.position(), membersBytes))));
         return Optional.of(new SegmentHeader(epoch, firstIndex, prevTerm, before, config));
     }
 }

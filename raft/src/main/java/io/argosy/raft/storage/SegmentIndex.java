@@ -26,7 +26,7 @@ final class SegmentIndex {
      * @param nextIndex the index of the next point
      * @param nextPosition the position of the next point, before which the requested entry ends
      */
-    record Place(long index, long position, long endIndex, long nextIndex, long nextPosition) {}
+    record ReadPosition(long index, long position, long endIndex, long nextIndex, long nextPosition) {}
 
     synchronized void add(long index, long position) {
         if (count > 0 && indexes[count - 1] == index) {
@@ -71,15 +71,15 @@ final class SegmentIndex {
     }
 
     /** Merges the breaks, with their positions, that a scan of the same segment found. */
-    void learn(SegmentIndex scanned) {
+    void mergeBreaks(SegmentIndex scanned) {
         long[][] found = scanned.copy();
         for (long index : found[2]) {
             int at = Arrays.binarySearch(found[0], index);
-            learn(index, found[1][at]);
+            mergeBreaks(index, found[1][at]);
         }
     }
 
-    private synchronized void learn(long index, long position) {
+    private synchronized void mergeBreaks(long index, long position) {
         int at = Arrays.binarySearch(breaks, index);
         if (at < 0) {
             long[] more = Arrays.copyOf(breaks, breaks.length + 1);
@@ -101,12 +101,12 @@ final class SegmentIndex {
         positions[-point - 1] = position;
     }
 
-    synchronized Place locate(long index) {
+    synchronized ReadPosition locate(long index) {
         int at = Arrays.binarySearch(indexes, 0, count, index);
         int point = at >= 0 ? at : -at - 2;
         int next = Arrays.binarySearch(breaks, index);
         int end = next >= 0 ? next + 1 : -next - 1;
-        return new Place(
+        return new ReadPosition(
                 indexes[point],
                 positions[point],
                 end < breaks.length ? breaks[end] : Long.MAX_VALUE,
@@ -118,7 +118,7 @@ final class SegmentIndex {
         return new long[][] {Arrays.copyOf(indexes, count), Arrays.copyOf(positions, count), breaks.clone()};
     }
 
-    /** Reads points, then the number of breaks and the breaks, as {@link SealedIndex} wrote them. */
+    /** Reads points, then the number of breaks and the breaks, as {@link SegmentIndexFile} wrote them. */
     static SegmentIndex read(ByteBuffer in, int points) {
         SegmentIndex result = new SegmentIndex();
         for (int i = 0; i < points; i++) {

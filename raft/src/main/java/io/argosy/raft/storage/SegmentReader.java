@@ -1,7 +1,7 @@
 package io.argosy.raft.storage;
 
-import io.argosy.raft.Entry;
-import io.argosy.raft.RaftStatus.Damage;
+import io.argosy.raft.LogEntry;
+import io.argosy.raft.RaftStatus.CorruptRange;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -13,7 +13,8 @@ final class SegmentReader {
     private static final int FIRST_READ_BYTES_MIN = SegmentIndex.POINT_BYTES;
 
     /** The maximum bytes between the entries of two records: a trailer, padding and a record header. */
-    private static final int EDGE_BYTES_MAX = Batch.TRAILER_BYTES + Batch.SECTOR_BYTES + Batch.HEAD_BYTES;
+    private static final int EDGE_BYTES_MAX =
+            SegmentRecordHeader.TRAILER_BYTES + SegmentRecordHeader.SECTOR_BYTES + SegmentRecordHeader.HEAD_BYTES;
 
     /** Entries up to this far apart are fetched with a single read. */
     private static final long GAP_BYTES_MAX = 64 << 10;
@@ -23,7 +24,7 @@ final class SegmentReader {
 
     private static final int WINDOW_BYTES = 16 << 10;
 
-    private final Segment segment;
+    private final LogSegment segment;
     private final boolean active;
     private String problem = "";
 
@@ -32,7 +33,7 @@ final class SegmentReader {
      *
      * @param active whether the segment is still being appended to
      */
-    SegmentReader(Segment segment, boolean active) {
+    SegmentReader(LogSegment segment, boolean active) {
         this.segment = segment;
         this.active = active;
     }
@@ -43,15 +44,15 @@ final class SegmentReader {
     }
 
     /** Reads consecutive entries into one shared buffer. Returns an empty list if the first entry is corrupt. */
-    List<Entry> read(long fromIndex, int bytesMax, List<Damage> damage) throws IOException {
+    List<LogEntry> read(long fromIndex, int bytesMax, List<CorruptRange> damage) throws IOException {
         // Read the bounds before the sparse index, which may already be ahead of them.
         long lastIndex = segment.lastIndex;
         long end = segment.endPosition;
-        SegmentIndex.Place place = segment.index.locate(fromIndex);
+        SegmentIndex.ReadPosition place = segment.index.locate(fromIndex);
         long endIndex = Math.min(lastIndex + 1, place.endIndex());
         long at = place.position();
         long expected = place.index();
-        List<Entry> result = new ArrayList<>();
+        List<LogEntry> result = new ArrayList<>();
         int bytes = 0;
         int wanted = Math.max(FIRST_READ_BYTES_MIN, Math.min(bytesMax, 64 << 20)) + SegmentIndex.POINT_BYTES;
         ByteBuffer buffer = load(at, wanted, end);
@@ -83,12 +84,12 @@ final class SegmentReader {
                 }
                 buffer.position(frame + need);
             } else {
-                if (!(Entry.decode(buffer) instanceof Entry.Decoded.Whole whole)
+                if (!(LogEntry.decode(buffer) instanceof LogEntry.DecodeResult.Whole whole)
                         || whole.entry().index() != expected) {
                     problem = "entry at position " + at;
                     break;
                 }
-                if (Ranges.covers(damage, expected)) {
+                if (CorruptRanges.covers(damage, expected)) {
                     break;
                 }
                 result.add(whole.entry());
@@ -104,20 +105,21 @@ final class SegmentReader {
      * Reads the entries at the ascending indexes, stopping at the first that is outside this segment, does not fit into
      * the buffer, or is corrupt. The result may be empty. The payloads are views of the buffer.
      */
-    List<Entry> read(long[] indexes, int from, int to, ByteBuffer room, List<Damage> damage) throws IOException {
+    List<LogEntry> read(long[] indexes, int from, int to, ByteBuffer room, List<CorruptRange> damage)
+            throws IOException {
         // Read the bounds before the sparse index, which may already be ahead of them.
         long lastIndex = segment.lastIndex;
         long end = segment.endPosition;
         // Direct reads of the active segment would block the writer.
-        Disk.Source source = active ? segment.file() : segment.file()::readOnce;
-        List<Entry> result = new ArrayList<>(Math.min(to - from, 64));
+        Disk.PositionalReader source = active ? segment.file() : segment.file()::readOnce;
+        List<LogEntry> result = new ArrayList<>(Math.min(to - from, 64));
         int next = from;
         while (next < to) {
-            SegmentIndex.Place place = near(segment.index.locate(indexes[next]), indexes[next], end);
+            SegmentIndex.ReadPosition place = near(segment.index.locate(indexes[next]), indexes[next], end);
             long endIndex = Math.min(lastIndex + 1, place.endIndex());
             long groupEnd = Math.min(end, place.nextPosition());
             int groupTo = next;
-            for (SegmentIndex.Place last = place; indexes[groupTo] < endIndex; ) {
+            for (SegmentIndex.ReadPosition last = place; indexes[groupTo] < endIndex; ) {
                 groupEnd = Math.min(end, last.nextPosition());
                 groupTo++;
                 if (groupTo == to || indexes[groupTo] >= endIndex) {
@@ -160,7 +162,7 @@ final class SegmentReader {
      * Locates an entry exactly by skipping from header to header, if the index points are far apart. After a restart,
      * the sparse index may have only the positions of records, not of their entries.
      */
-    private SegmentIndex.Place near(SegmentIndex.Place place, long index, long end) throws IOException {
+    private SegmentIndex.ReadPosition near(SegmentIndex.ReadPosition place, long index, long end) throws IOException {
         long stop = Math.min(end, place.nextPosition());
         long at = place.position();
         long expected = place.index();
@@ -177,11 +179,11 @@ final class SegmentReader {
             while (true) {
                 int edges = skipRecordEdges(window, at);
                 int need = frameBytes(window);
-                if (window.remaining() < Entry.HEADER_BYTES || !headIs(window, expected)) {
+                if (window.remaining() < LogEntry.HEADER_BYTES || !headIs(window, expected)) {
                     break;
                 }
                 if (expected == index) {
-                    return new SegmentIndex.Place(index, at, place.endIndex(), index + 1, at + edges + need);
+                    return new SegmentIndex.ReadPosition(index, at, place.endIndex(), index + 1, at + edges + need);
                 }
                 at += edges + need;
                 expected++;
@@ -200,12 +202,12 @@ final class SegmentReader {
     /** Adds the requested entries from the buffer, stopping at the first incomplete or corrupt entry. */
     private static void pick(
             ByteBuffer buffer,
-            SegmentIndex.Place place,
+            SegmentIndex.ReadPosition place,
             long[] indexes,
             int from,
             int to,
-            List<Damage> damage,
-            List<Entry> result) {
+            List<CorruptRange> damage,
+            List<LogEntry> result) {
         int next = from;
         for (long expected = place.index(); next < to; expected++) {
             skipRecordEdges(buffer, place.position() + buffer.position());
@@ -220,9 +222,9 @@ final class SegmentReader {
                 buffer.position(buffer.position() + need);
                 continue;
             }
-            if (!(Entry.decode(buffer) instanceof Entry.Decoded.Whole whole)
+            if (!(LogEntry.decode(buffer) instanceof LogEntry.DecodeResult.Whole whole)
                     || whole.entry().index() != expected
-                    || Ranges.covers(damage, expected)) {
+                    || CorruptRanges.covers(damage, expected)) {
                 return;
             }
             result.add(whole.entry());
@@ -237,11 +239,11 @@ final class SegmentReader {
     }
 
     /** Fills the buffer. Unreadable pages become zeros, so that only the entries in them are lost. */
-    private static void fill(ByteBuffer buffer, Disk.Source source, long position) throws IOException {
+    private static void fill(ByteBuffer buffer, Disk.PositionalReader source, long position) throws IOException {
         try {
             source.readFully(buffer, position);
         } catch (IOException e) {
-            UnreadablePages.readAround(source, buffer, position, e);
+            BadPageReader.readAround(source, buffer, position, e);
         }
     }
 
@@ -254,11 +256,13 @@ final class SegmentReader {
         while (buffer.remaining() >= 4) {
             int edge = 0;
             int magic = buffer.getInt(buffer.position());
-            if (magic == Batch.HEAD_MAGIC) {
-                edge = Batch.HEAD_BYTES;
-            } else if (magic == Batch.TRAILER_MAGIC) {
-                int inSector = (int) ((at + buffer.position() - start + Batch.TRAILER_BYTES) % Batch.SECTOR_BYTES);
-                edge = Batch.TRAILER_BYTES + (inSector == 0 ? 0 : Batch.SECTOR_BYTES - inSector);
+            if (magic == SegmentRecordHeader.HEAD_MAGIC) {
+                edge = SegmentRecordHeader.HEAD_BYTES;
+            } else if (magic == SegmentRecordHeader.TRAILER_MAGIC) {
+                int inSector = (int) ((at + buffer.position() - start + SegmentRecordHeader.TRAILER_BYTES)
+                        % SegmentRecordHeader.SECTOR_BYTES);
+                edge = SegmentRecordHeader.TRAILER_BYTES
+                        + (inSector == 0 ? 0 : SegmentRecordHeader.SECTOR_BYTES - inSector);
             }
             if (edge == 0 || edge > buffer.remaining()) {
                 break;
@@ -270,21 +274,22 @@ final class SegmentReader {
 
     /** Returns the size of the frame at the buffer's position, based on its unverified length field. */
     private static int frameBytes(ByteBuffer buffer) {
-        if (buffer.remaining() < Entry.HEADER_BYTES) {
+        if (buffer.remaining() < LogEntry.HEADER_BYTES) {
             return EDGE_BYTES_MAX;
         }
         int payloadBytes = buffer.getInt(buffer.position());
-        if (payloadBytes == Batch.HEAD_MAGIC || payloadBytes == Batch.TRAILER_MAGIC) {
+        if (payloadBytes == SegmentRecordHeader.HEAD_MAGIC || payloadBytes == SegmentRecordHeader.TRAILER_MAGIC) {
             return EDGE_BYTES_MAX;
         }
-        return payloadBytes < 0 || payloadBytes > Entry.PAYLOAD_BYTES_MAX
-                ? Entry.HEADER_BYTES
-                : Entry.HEADER_BYTES + payloadBytes;
+        return payloadBytes < 0 || payloadBytes > LogEntry.PAYLOAD_BYTES_MAX
+                ? LogEntry.HEADER_BYTES
+                : LogEntry.HEADER_BYTES + payloadBytes;
     }
 
     private static boolean headIs(ByteBuffer buffer, long index) {
         int start = buffer.position();
         return buffer.getLong(start + 4) == index
-                && buffer.getInt(start + Entry.HEADER_BYTES - 4) == Checksums.of(buffer, start, Entry.HEADER_BYTES - 4);
+                && buffer.getInt(start + LogEntry.HEADER_BYTES - 4)
+                        == Checksums.of(buffer, start, LogEntry.HEADER_BYTES - 4);
     }
 }

@@ -1,14 +1,14 @@
 package io.argosy.raft.storage;
 
-import io.argosy.raft.Entry;
 import io.argosy.raft.EntryType;
+import io.argosy.raft.LogEntry;
 import io.argosy.raft.Membership;
-import io.argosy.raft.RaftNode.DamagedEntryException;
+import io.argosy.raft.RaftNode.CorruptEntryException;
 import io.argosy.raft.RaftNode.TrimmedException;
-import io.argosy.raft.RaftStatus.Damage;
+import io.argosy.raft.RaftStatus.CorruptRange;
 import io.argosy.raft.core.IndexRange;
-import io.argosy.raft.core.RestoredState.ConfigAt;
-import io.argosy.raft.core.RestoredState.TermStart;
+import io.argosy.raft.core.RestoredRaftState.IndexedMembership;
+import io.argosy.raft.core.RestoredRaftState.TermStart;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -42,32 +42,33 @@ final class SegmentedLog implements RaftLog {
     private final Path folder;
     private final long segmentBytes;
     private final LongSupplier epochs;
-    private final Spares spares;
+    private final SpareSegmentPool spares;
     private final TwoSlotFile tail;
     private final MembershipFile memberships;
     private final Checksums checksums = new Checksums();
     private final ByteBuffer zeros;
-    private final LogLosses losses;
-    private final OpenSegments openSegments = new OpenSegments();
+    private final LogCorruptionTracker losses;
+    private final OpenSegmentLimiter openSegments = new OpenSegmentLimiter();
 
-    private volatile List<Segment> segments = List.of();
+    private volatile List<LogSegment> segments = List.of();
     private volatile List<TermStart> terms = List.of();
-    private volatile List<ConfigAt> configs = List.of();
+    private volatile List<IndexedMembership> configs = List.of();
     private volatile long firstIndex = 1;
     private volatile long lastIndex;
     private volatile long truncations;
-    private volatile ZeroAhead zeroAhead;
+    private volatile SegmentPreallocator zeroAhead;
     /** The current tail mark. The file on disk may be older. */
-    private volatile TailMark mark;
+    private volatile LogTailMark mark;
 
     private volatile boolean markSaved;
     private volatile Optional<IOException> failure = Optional.empty();
     private volatile Runnable onSynced = () -> {};
     private volatile Runnable onFailed = () -> {};
 
-    private final RecordWriter writer;
+    private final SegmentRecordWriter writer;
 
-    private SegmentedLog(LogFiles files, LogRecovery.Found found, TwoSlotFile tail, MembershipFile memberships)
+    private SegmentedLog(
+            LogDirectory files, LogRecovery.RecoveredLog found, TwoSlotFile tail, MembershipFile memberships)
             throws IOException {
         this.disk = files.disk();
         this.folder = files.folder();
@@ -76,26 +77,26 @@ final class SegmentedLog implements RaftLog {
         this.spares = files.spares();
         this.tail = tail;
         this.memberships = memberships;
-        this.zeros = ZeroAhead.zeros(segmentBytes);
+        this.zeros = SegmentPreallocator.zeros(segmentBytes);
         this.segments = List.copyOf(found.segments());
         this.terms = List.copyOf(found.terms());
         this.configs = List.copyOf(found.configs());
-        this.losses = new LogLosses(found);
+        this.losses = new LogCorruptionTracker(found);
         this.firstIndex = found.firstIndex();
         this.lastIndex = found.lastIndex();
-        Segment active = active();
+        LogSegment active = active();
         acquireToWrite(active);
         this.zeroAhead = zeroAhead(active);
-        this.writer = new RecordWriter(active, zeroAhead);
+        this.writer = new SegmentRecordWriter(active, zeroAhead);
         this.mark = currentMark();
     }
 
     /** The directory, settings and spare files from which segments are created. */
-    record LogFiles(Disk disk, Path folder, long segmentBytes, LongSupplier epochs, Spares spares) {}
+    record LogDirectory(Disk disk, Path folder, long segmentBytes, LongSupplier epochs, SpareSegmentPool spares) {}
 
     /** Creates an empty log. The caller must ensure that no log exists. */
-    static SegmentedLog create(LogFiles files) throws IOException {
-        return createBehind(files, 0, 0, SegmentHeader.Predecessor.NONE, Optional.empty());
+    static SegmentedLog create(LogDirectory files) throws IOException {
+        return createAfter(files, 0, 0, SegmentHeader.PreviousSegment.NONE, Optional.empty());
     }
 
     /**
@@ -105,22 +106,26 @@ final class SegmentedLog implements RaftLog {
      * @param term the term of the entry at the index
      * @param config the membership in effect at the index
      */
-    static SegmentedLog createBehind(
-            LogFiles files, long index, long term, SegmentHeader.Predecessor before, Optional<ConfigAt> config)
+    static SegmentedLog createAfter(
+            LogDirectory files,
+            long index,
+            long term,
+            SegmentHeader.PreviousSegment before,
+            Optional<IndexedMembership> config)
             throws IOException {
         for (String name : files.disk().list(files.folder())) {
-            if (Segment.firstIndex(name).isPresent() || name.endsWith(Segment.INDEX_SUFFIX)) {
+            if (LogSegment.firstIndex(name).isPresent() || name.endsWith(LogSegment.INDEX_SUFFIX)) {
                 files.disk().delete(files.folder().resolve(name));
             }
         }
         TwoSlotFile tail = TwoSlotFile.create(
-                files.disk(), files.folder().resolve(TailMark.NAME), TailMark.MAGIC, TwoSlotFile.SLOT_BYTES);
-        List<ConfigAt> configs = config.map(List::of).orElse(List.of());
+                files.disk(), files.folder().resolve(LogTailMark.NAME), LogTailMark.MAGIC, TwoSlotFile.SLOT_BYTES);
+        List<IndexedMembership> configs = config.map(List::of).orElse(List.of());
         MembershipFile memberships = MembershipFile.create(files.disk(), files.folder(), configs);
-        Segment first = LogRecovery.newSegment(files, index + 1, term, before, config);
+        LogSegment first = LogRecovery.newSegment(files, index + 1, term, before, config);
         SegmentedLog result = new SegmentedLog(
                 files,
-                new LogRecovery.Found(
+                new LogRecovery.RecoveredLog(
                         List.of(first),
                         List.of(new TermStart(index, term)),
                         configs,
@@ -140,15 +145,15 @@ final class SegmentedLog implements RaftLog {
      *
      * @param kept a snapshot being installed that keeps the log
      */
-    static SegmentedLog open(LogFiles files, Optional<SnapshotManifest> kept) throws IOException {
+    static SegmentedLog open(LogDirectory files, Optional<SnapshotManifest> kept) throws IOException {
         TwoSlotFile tail = LogRecovery.openTail(files);
-        Optional<TailMark> mark = tail.value().flatMap(TailMark::decode);
+        Optional<LogTailMark> mark = tail.value().flatMap(LogTailMark::decode);
         Optional<MembershipFile> memberships = MembershipFile.open(files.disk(), files.folder());
         if (memberships.isPresent() && kept.isPresent()) {
-            memberships.get().know(kept.get());
+            memberships.get().merge(kept.get());
         }
         LogRecovery recovery = new LogRecovery(files, mark, memberships.map(MembershipFile::newest));
-        LogRecovery.Found found = recovery.run();
+        LogRecovery.RecoveredLog found = recovery.run();
         SegmentedLog result = new SegmentedLog(
                 files,
                 found,
@@ -157,19 +162,19 @@ final class SegmentedLog implements RaftLog {
                         ? memberships.get()
                         : MembershipFile.rebuild(files.disk(), files.folder(), found.configs()));
         kept.filter(snapshot -> snapshot.index() <= result.lastIndex)
-                .ifPresent(snapshot -> result.configs = MembershipFile.known(result.configs, snapshot));
+                .ifPresent(snapshot -> result.configs = MembershipFile.merged(result.configs, snapshot));
         result.saveMark();
         recovery.discardLeftovers();
         return result;
     }
 
-    private ZeroAhead zeroAhead(Segment active) throws IOException {
-        return new ZeroAhead(
+    private SegmentPreallocator zeroAhead(LogSegment active) throws IOException {
+        return new SegmentPreallocator(
                 disk.open(active.path, false), active.endPosition, active.file().sizeBytes(), segmentBytes);
     }
 
-    private Segment active() {
-        List<Segment> all = segments;
+    private LogSegment active() {
+        List<LogSegment> all = segments;
         return all.get(all.size() - 1);
     }
 
@@ -189,36 +194,36 @@ final class SegmentedLog implements RaftLog {
     }
 
     /** Merges the snapshot's membership. Entries up to the snapshot's index are committed and cannot be truncated. */
-    void know(SnapshotManifest snapshot) throws IOException {
-        configs = MembershipFile.known(configs, snapshot);
+    void mergeMembership(SnapshotManifest snapshot) throws IOException {
+        configs = MembershipFile.merged(configs, snapshot);
         recordMemberships();
     }
 
     /** Adds the initial membership if entry 1 is corrupt, so that the log still knows its group. */
-    void knowFounding(Membership founding) {
-        List<ConfigAt> known = configs;
+    void addInitialMembership(Membership founding) {
+        List<IndexedMembership> known = configs;
         if (firstIndex == 1 && lastIndex > 0 && (known.isEmpty() || known.get(0).index() > 1)) {
-            List<ConfigAt> all = new ArrayList<>(known);
-            all.add(0, new ConfigAt(1, founding));
+            List<IndexedMembership> all = new ArrayList<>(known);
+            all.add(0, new IndexedMembership(1, founding));
             configs = List.copyOf(all);
         }
     }
 
     @Override
-    public List<ConfigAt> configs() {
+    public List<IndexedMembership> configs() {
         return configs;
     }
 
     @Override
     public long segmentStart(long index) {
-        List<Segment> all = segments;
+        List<LogSegment> all = segments;
         return Math.max(firstIndex, all.get(holderOf(all, index)).firstIndex());
     }
 
     @Override
-    public long indexBehind(long bytes) {
+    public long indexAfterBytes(long bytes) {
         long left = bytes;
-        for (Segment segment : segments) {
+        for (LogSegment segment : segments) {
             long size = segment.endPosition;
             if (left < size) {
                 double entries = segment.lastIndex - segment.firstIndex() + 1.0;
@@ -230,14 +235,14 @@ final class SegmentedLog implements RaftLog {
     }
 
     @Override
-    public List<Damage> damage() {
+    public List<CorruptRange> damage() {
         return losses.damage();
     }
 
     @Override
     public long sizeBytes() {
         long bytes = 0;
-        for (Segment segment : segments) {
+        for (LogSegment segment : segments) {
             bytes += segment.endPosition;
         }
         return bytes;
@@ -256,13 +261,13 @@ final class SegmentedLog implements RaftLog {
     }
 
     @Override
-    public void append(List<Entry> entries) throws IOException {
+    public void append(List<LogEntry> entries) throws IOException {
         requireSound();
         if (entries.isEmpty()) {
             return;
         }
         requireOrder(entries);
-        long total = RecordWriter.bytesOf(entries);
+        long total = SegmentRecordWriter.bytesOf(entries);
         if (writer.position() > SegmentHeader.BYTES
                 && writer.position() + total > segmentBytes
                 && active().lastIndex >= active().firstIndex()) {
@@ -273,7 +278,7 @@ final class SegmentedLog implements RaftLog {
         try {
             writer.write(entries);
         } catch (DiskFullException e) {
-            takeBack();
+            rollBack();
             throw e;
         } catch (IOException e) {
             throw fail(e);
@@ -291,30 +296,30 @@ final class SegmentedLog implements RaftLog {
         }
     }
 
-    private void requireOrder(List<Entry> entries) {
+    private void requireOrder(List<LogEntry> entries) {
         long next = lastIndex + 1;
-        for (Entry entry : entries) {
+        for (LogEntry entry : entries) {
             if (entry.index() != next++) {
                 throw new IllegalArgumentException("index " + entry.index() + " after " + (next - 2));
             }
         }
     }
 
-    private void takeBack() throws IOException {
+    private void rollBack() throws IOException {
         try {
-            writer.takeBack();
+            writer.rollBack();
         } catch (IOException e) {
             throw fail(e);
         }
     }
 
-    private void publish(List<Entry> entries) {
-        for (Entry entry : entries) {
+    private void publish(List<LogEntry> entries) {
+        for (LogEntry entry : entries) {
             if (entry.term() != lastTerm()) {
                 terms = with(terms, new TermStart(entry.index(), entry.term()));
             }
             if (entry.type() == EntryType.CONFIG) {
-                configs = with(configs, new ConfigAt(entry.index(), Membership.decode(entry.payload())));
+                configs = with(configs, new IndexedMembership(entry.index(), Membership.decode(entry.payload())));
             }
         }
         long last = entries.get(entries.size() - 1).index();
@@ -347,9 +352,9 @@ final class SegmentedLog implements RaftLog {
         onSynced.run();
     }
 
-    private TailMark currentMark() {
-        Segment active = active();
-        return new TailMark(
+    private LogTailMark currentMark() {
+        LogSegment active = active();
+        return new LogTailMark(
                 firstIndex,
                 active.firstIndex(),
                 active.header.epoch(),
@@ -379,7 +384,7 @@ final class SegmentedLog implements RaftLog {
     private void fillMark() throws IOException {
         synchronized (tail) {
             markSaved = true;
-            tail.fill(mark.encode());
+            tail.saveBoth(mark.encode());
         }
     }
 
@@ -400,8 +405,8 @@ final class SegmentedLog implements RaftLog {
 
     private void roll() throws IOException {
         sync();
-        Segment sealed = active();
-        Segment next;
+        LogSegment sealed = active();
+        LogSegment next;
         try {
             next = LogRecovery.newSegment(files(), lastIndex + 1, lastTerm(), sealed.asPredecessor(), lastConfig());
         } catch (DiskFullException e) {
@@ -421,28 +426,28 @@ final class SegmentedLog implements RaftLog {
                 "segment sealed file={} firstIndex={} lastIndex={}", sealed.fileName(), sealed.firstIndex(), lastIndex);
     }
 
-    private LogFiles files() {
-        return new LogFiles(disk, folder, segmentBytes, epochs, spares);
+    private LogDirectory files() {
+        return new LogDirectory(disk, folder, segmentBytes, epochs, spares);
     }
 
-    private Optional<ConfigAt> lastConfig() {
-        List<ConfigAt> all = configs;
+    private Optional<IndexedMembership> lastConfig() {
+        List<IndexedMembership> all = configs;
         return all.isEmpty() ? Optional.empty() : Optional.of(all.get(all.size() - 1));
     }
 
     /** Replaces the segment list, and makes its last segment the active one. */
-    private void activate(List<Segment> all) throws IOException {
-        Segment before = active();
-        Segment active = all.get(all.size() - 1);
+    private void activate(List<LogSegment> all) throws IOException {
+        LogSegment before = active();
+        LogSegment active = all.get(all.size() - 1);
         acquireToWrite(active);
         segments = List.copyOf(all);
         before.release();
-        before.rest(); // Close the old segment's file. Its recent entries are cached in memory.
+        before.closeIfIdle(); // Close the old segment's file. Its recent entries are cached in memory.
         zeroAhead = zeroAhead(active);
-        writer.goOnIn(active, zeroAhead);
+        writer.switchTo(active, zeroAhead);
     }
 
-    private static void acquireToWrite(Segment segment) throws IOException {
+    private static void acquireToWrite(LogSegment segment) throws IOException {
         if (!segment.acquire()) {
             throw new IOException("the active segment file of the log is missing: " + segment.path);
         }
@@ -451,7 +456,7 @@ final class SegmentedLog implements RaftLog {
     /**
      * Acquires a segment. Returns false if it was dropped or its file is missing; the latter is reported as corruption.
      */
-    private boolean acquire(Segment segment) throws IOException {
+    private boolean acquire(LogSegment segment) throws IOException {
         long before = truncations;
         if (segment.acquire()) {
             openSegments.used(segment, segments);
@@ -459,14 +464,14 @@ final class SegmentedLog implements RaftLog {
         }
         // Check the file before the list, because the log drops a segment before it deletes the file.
         if (!disk.exists(segment.path) && segments.contains(segment)) {
-            Damage missing =
-                    new Damage(segment.fileName(), segment.firstIndex(), segment.lastIndex, "the file is missing");
+            CorruptRange missing = new CorruptRange(
+                    segment.fileName(), segment.firstIndex(), segment.lastIndex, "the file is missing");
             unlessTruncatedSince(before, () -> losses.report(missing, this::firstIndex));
         }
         return false;
     }
 
-    private void saveIndex(Segment segment) throws IOException {
+    private void saveIndex(LogSegment segment) throws IOException {
         if (losses.hasDamage(segment)) {
             // Without an index file, the next startup scans the segment and finds the corruption again.
             return;
@@ -493,11 +498,11 @@ final class SegmentedLog implements RaftLog {
         if (writer.unsyncedBytes() > 0) {
             sync();
         }
-        List<Segment> all = segments;
+        List<LogSegment> all = segments;
         int kept = holderOf(all, index);
         try {
             if (index < all.get(kept).firstIndex()) {
-                beginAnewFrom(index, prevTerm);
+                restartAt(index, prevTerm);
             } else {
                 acquireToWrite(all.get(kept));
                 try {
@@ -514,18 +519,18 @@ final class SegmentedLog implements RaftLog {
         recordMemberships();
     }
 
-    private void truncate(List<Segment> all, int kept, long index) throws IOException {
-        Segment segment = all.get(kept);
+    private void truncate(List<LogSegment> all, int kept, long index) throws IOException {
+        LogSegment segment = all.get(kept);
         boolean reopened = kept < all.size() - 1;
         if (reopened) {
             disk.delete(folder.resolve(segment.indexFileName()));
-            disk.syncFolder(folder);
+            disk.syncDirectory(folder);
         }
-        if (reopened && !isNextTold(segment, all.get(kept + 1))) {
+        if (reopened && !isNextLinked(segment, all.get(kept + 1))) {
             deleteFromTheEnd(segment.firstIndex() + 1);
         }
         int recordChain = writeTruncation(segment, index, reopened);
-        long nextPosition = segment.endPosition + Batch.SECTOR_BYTES;
+        long nextPosition = segment.endPosition + SegmentRecordHeader.SECTOR_BYTES;
 
         countTruncation();
         lastIndex = index - 1;
@@ -541,14 +546,14 @@ final class SegmentedLog implements RaftLog {
             zeroAhead.close();
             activate(all.subList(0, kept + 1));
         } else {
-            writer.goOn();
+            writer.resume();
         }
         countTruncation();
         // Save the tail mark before deleting files, so that it never refers to a missing segment.
         mark = currentMark();
         fillMark();
         deleteFromTheEnd(segment.firstIndex() + 1);
-        for (Segment gone : all.subList(kept + 1, all.size())) {
+        for (LogSegment gone : all.subList(kept + 1, all.size())) {
             gone.drop();
         }
     }
@@ -556,9 +561,9 @@ final class SegmentedLog implements RaftLog {
     /**
      * Returns whether recovery can tell from the truncation record that the next segment is obsolete. It cannot if a
      * segment between them is lost. The later files are then deleted first, and count as corruption until the tail mark
-     * is saved, as in {@link #beginAnewFrom}.
+     * is saved, as in {@link #restartAt}.
      */
-    private static boolean isNextTold(Segment segment, Segment next) {
+    private static boolean isNextLinked(LogSegment segment, LogSegment next) {
         return next.header.before().epoch() == segment.header.epoch() || next.firstIndex() == segment.lastIndex + 1;
     }
 
@@ -567,11 +572,11 @@ final class SegmentedLog implements RaftLog {
      * after the index. The log continues in a new segment. A crash before the tail mark is saved leaves the log at its
      * old length, with the deleted entries reported as corrupt.
      */
-    private void beginAnewFrom(long index, long prevTerm) throws IOException {
-        List<Segment> all = segments;
-        disk.delete(folder.resolve(Segment.name(index) + Segment.INDEX_SUFFIX));
-        Segment next = LogRecovery.newSegment(
-                files(), index, prevTerm, SegmentHeader.Predecessor.NONE, configInFrontOf(index));
+    private void restartAt(long index, long prevTerm) throws IOException {
+        List<LogSegment> all = segments;
+        disk.delete(folder.resolve(LogSegment.name(index) + LogSegment.INDEX_SUFFIX));
+        LogSegment next = LogRecovery.newSegment(
+                files(), index, prevTerm, SegmentHeader.PreviousSegment.NONE, configBefore(index));
         zeroAhead.close();
         deleteFromTheEnd(index + 1);
 
@@ -584,7 +589,7 @@ final class SegmentedLog implements RaftLog {
         countTruncation();
         mark = currentMark();
         fillMark();
-        for (Segment gone : all) {
+        for (LogSegment gone : all) {
             gone.drop();
         }
         log.warn("the file to truncate is missing, the log continues in a new file index={}", index);
@@ -595,7 +600,7 @@ final class SegmentedLog implements RaftLog {
         List<Long> left = files(fromIndex, Long.MAX_VALUE);
         for (int i = left.size() - 1; i >= 0; i--) {
             deleteFile(left.get(i));
-            disk.syncFolder(folder);
+            disk.syncDirectory(folder);
         }
     }
 
@@ -603,7 +608,7 @@ final class SegmentedLog implements RaftLog {
     private List<Long> files(long fromIndex, long toIndex) throws IOException {
         List<Long> firsts = new ArrayList<>();
         for (String name : disk.list(folder)) {
-            Segment.firstIndex(name)
+            LogSegment.firstIndex(name)
                     .filter(first -> first >= fromIndex && first <= toIndex)
                     .ifPresent(firsts::add);
         }
@@ -612,27 +617,37 @@ final class SegmentedLog implements RaftLog {
     }
 
     private void deleteFile(long first) throws IOException {
-        disk.delete(folder.resolve(Segment.name(first) + Segment.INDEX_SUFFIX));
-        disk.delete(folder.resolve(Segment.name(first) + Segment.SUFFIX));
+        disk.delete(folder.resolve(LogSegment.name(first) + LogSegment.INDEX_SUFFIX));
+        disk.delete(folder.resolve(LogSegment.name(first) + LogSegment.SUFFIX));
     }
 
-    private int writeTruncation(Segment segment, long index, boolean reopened) throws IOException {
+    private int writeTruncation(LogSegment segment, long index, boolean reopened) throws IOException {
         long at = segment.endPosition;
         if (!reopened) {
-            zeroAhead.beforeWrite(at + Batch.SECTOR_BYTES);
+            zeroAhead.beforeWrite(at + SegmentRecordHeader.SECTOR_BYTES);
         }
         long term = termAt(index - 1);
-        ByteBuffer record = ByteBuffer.allocate(Batch.SECTOR_BYTES);
-        int crc = new Batch(
-                        Batch.Kind.TRUNCATE, false, 0, 0, index, term, segment.chain, 0, 0, segment.cuts.and(index), 0)
+        ByteBuffer record = ByteBuffer.allocate(SegmentRecordHeader.SECTOR_BYTES);
+        int crc = new SegmentRecordHeader(
+                        SegmentRecordHeader.RecordKind.TRUNCATE,
+                        false,
+                        0,
+                        0,
+                        index,
+                        term,
+                        segment.chain,
+                        0,
+                        0,
+                        segment.cuts.and(index),
+                        0)
                 .encode(record, 0, checksums, segment.header.epoch(), at);
-        Batch.encodeTrailer(
+        SegmentRecordHeader.encodeTrailer(
                 record,
-                Batch.HEAD_BYTES,
+                SegmentRecordHeader.HEAD_BYTES,
                 checksums,
                 segment.header.epoch(),
-                at + Batch.HEAD_BYTES,
-                Batch.OVERHEAD_BYTES,
+                at + SegmentRecordHeader.HEAD_BYTES,
+                SegmentRecordHeader.OVERHEAD_BYTES,
                 index - 1,
                 term,
                 crc);
@@ -664,7 +679,7 @@ final class SegmentedLog implements RaftLog {
         return term;
     }
 
-    static int holderOf(List<Segment> all, long index) {
+    static int holderOf(List<LogSegment> all, long index) {
         int low = 0;
         for (int i = 1; i < all.size(); i++) {
             if (all.get(i).firstIndex() <= index) {
@@ -677,14 +692,14 @@ final class SegmentedLog implements RaftLog {
     @Override
     public void trim(long upToIndex) throws IOException {
         requireSound();
-        List<Segment> all = segments;
-        LogRepair repair = repair();
+        List<LogSegment> all = segments;
+        LogRepairPlanner repair = repair();
         int dropped = -1;
         for (int i = 0; i < all.size() && all.get(i).firstIndex() - 1 <= upToIndex; i++) {
             // The first segment's header must have the correct previous term and membership. A segment with a wrong
             // header cannot become the first until it is rewritten.
-            Optional<Segment> inFront = i == 0 ? Optional.empty() : Optional.of(all.get(i - 1));
-            if (!repair.guessesItsPredecessor(all.get(i)) && !repair.isGuessBehindAGap(inFront, all.get(i))) {
+            Optional<LogSegment> inFront = i == 0 ? Optional.empty() : Optional.of(all.get(i - 1));
+            if (!repair.hasWrongHeader(all.get(i)) && !repair.mayHaveWrongHeader(inFront, all.get(i))) {
                 dropped = i;
             }
         }
@@ -692,7 +707,7 @@ final class SegmentedLog implements RaftLog {
         if (dropped < 0 || all.get(dropped).firstIndex() <= firstIndex) {
             return;
         }
-        Segment first = all.get(dropped);
+        LogSegment first = all.get(dropped);
         long from = first.firstIndex();
         try {
             firstIndex = from;
@@ -705,7 +720,7 @@ final class SegmentedLog implements RaftLog {
             terms = List.copyOf(left);
             configs = LogRecovery.configsFrom(from, configs);
             losses.forgetBelow(from);
-            for (Segment gone : all.subList(0, dropped)) {
+            for (LogSegment gone : all.subList(0, dropped)) {
                 gone.drop();
             }
             spares.keep(all.subList(0, dropped));
@@ -714,7 +729,7 @@ final class SegmentedLog implements RaftLog {
                 for (long old : others) {
                     deleteFile(old);
                 }
-                disk.syncFolder(folder);
+                disk.syncDirectory(folder);
             }
             markSaved = false; // Wakes the background thread to delete surplus spare files.
             onSynced.run();
@@ -725,10 +740,10 @@ final class SegmentedLog implements RaftLog {
     }
 
     @Override
-    public boolean giveUpSpares() throws IOException {
+    public boolean deleteSpares() throws IOException {
         requireSound();
         try {
-            return spares.giveUp();
+            return spares.deleteAll();
         } catch (IOException e) {
             throw fail(e);
         }
@@ -738,9 +753,9 @@ final class SegmentedLog implements RaftLog {
      * Deletes all entries and restarts the log after a snapshot's index. This is not atomic, but the published snapshot
      * causes it to be repeated after a crash.
      */
-    void resetBehind(long index, long term, Optional<ConfigAt> config) throws IOException {
+    void resetAfter(long index, long term, Optional<IndexedMembership> config) throws IOException {
         requireSound();
-        List<Segment> all = segments;
+        List<LogSegment> all = segments;
         try {
             countTruncation();
             firstIndex = index + 1;
@@ -752,13 +767,14 @@ final class SegmentedLog implements RaftLog {
             for (long first : files(0, Long.MAX_VALUE)) {
                 deleteFile(first);
             }
-            disk.syncFolder(folder);
-            activate(List.of(LogRecovery.newSegment(files(), index + 1, term, SegmentHeader.Predecessor.NONE, config)));
+            disk.syncDirectory(folder);
+            activate(List.of(
+                    LogRecovery.newSegment(files(), index + 1, term, SegmentHeader.PreviousSegment.NONE, config)));
             mark = currentMark();
             saveMark();
             recordMemberships();
             countTruncation();
-            for (Segment segment : all) {
+            for (LogSegment segment : all) {
                 segment.drop();
             }
         } catch (IOException e) {
@@ -771,7 +787,7 @@ final class SegmentedLog implements RaftLog {
      * Marks the missing entries up to the index, which once existed, as corrupt. The log continues after them in a new
      * segment, so that the next startup sees the gap.
      */
-    void loseUpTo(long index, String detail) throws IOException {
+    void markLostUpTo(long index, String detail) throws IOException {
         requireSound();
         if (index <= lastIndex) {
             return;
@@ -780,13 +796,14 @@ final class SegmentedLog implements RaftLog {
             throw MembershipFile.unreadable(folder);
         }
         long lostFrom = lastIndex + 1;
-        List<ConfigAt> known = new ArrayList<>(configs);
+        List<IndexedMembership> known = new ArrayList<>(configs);
         memberships.newest().stream()
                 .filter(c -> c.index() >= lostFrom && c.index() <= index)
                 .forEach(known::add);
         configs = List.copyOf(known);
-        Damage lost = new Damage(active().fileName(), lastIndex + 1, index, detail);
-        Segment next = LogRecovery.newSegment(files(), index + 1, lastTerm(), active().asPredecessor(), lastConfig());
+        CorruptRange lost = new CorruptRange(active().fileName(), lastIndex + 1, index, detail);
+        LogSegment next =
+                LogRecovery.newSegment(files(), index + 1, lastTerm(), active().asPredecessor(), lastConfig());
         losses.report(lost, this::firstIndex);
         lastIndex = index;
         zeroAhead.close();
@@ -797,8 +814,8 @@ final class SegmentedLog implements RaftLog {
 
     // Repair
 
-    private LogRepair repair() {
-        return new LogRepair(segments, terms, configs, firstIndex, lastIndex, losses);
+    private LogRepairPlanner repair() {
+        return new LogRepairPlanner(segments, terms, configs, firstIndex, lastIndex, losses);
     }
 
     @Override
@@ -807,8 +824,8 @@ final class SegmentedLog implements RaftLog {
     }
 
     @Override
-    public boolean isTermKnownInFrontOf(long index) {
-        return repair().isTermKnownInFrontOf(index);
+    public boolean isPrevTermKnown(long index) {
+        return repair().isPrevTermKnown(index);
     }
 
     @Override
@@ -821,30 +838,30 @@ final class SegmentedLog implements RaftLog {
         return losses.isDoubtful(index);
     }
 
-    private Optional<ConfigAt> configInFrontOf(long index) {
-        return LogRecovery.configInFrontOf(index, configs);
+    private Optional<IndexedMembership> configBefore(long index) {
+        return LogRecovery.configBefore(index, configs);
     }
 
     /** Rolls to a new segment if the active one is corrupt, because it cannot be patched. Writer thread only. */
     void sealDamaged() throws IOException {
         requireSound();
-        Segment active = active();
+        LogSegment active = active();
         if (losses.hasDamage(active) && active.lastIndex >= active.firstIndex()) {
             roll();
         }
     }
 
     @Override
-    public List<String> worn() {
-        List<Segment> all = segments;
-        return losses.worn().stream()
+    public List<String> degradedFiles() {
+        List<LogSegment> all = segments;
+        return losses.degraded().stream()
                 .filter(all::contains)
-                .map(Segment::fileName)
+                .map(LogSegment::fileName)
                 .toList();
     }
 
-    LogPatch beginPatch(IndexRange range, long prevTerm) throws IOException {
-        return LogPatch.begin(files(), range, prevTerm, configInFrontOf(range.from()), truncations);
+    ReplacementSegment beginPatch(IndexRange range, long prevTerm) throws IOException {
+        return ReplacementSegment.begin(files(), range, prevTerm, configBefore(range.from()), truncations);
     }
 
     /** Finishes the temporary log of a patch, whose file then no longer changes. */
@@ -860,7 +877,7 @@ final class SegmentedLog implements RaftLog {
      *
      * @return false if the log has changed or the patch does not match the adjacent entries
      */
-    boolean insert(LogPatch patch) throws IOException {
+    boolean insert(ReplacementSegment patch) throws IOException {
         requireSound();
         SegmentedLog made = patch.log();
         long from = patch.range().from();
@@ -884,40 +901,40 @@ final class SegmentedLog implements RaftLog {
         } finally {
             countTruncation();
         }
-        log.info("log file installed file={} fromIndex={} toIndex={}", Segment.name(from), from, to);
+        log.info("log file installed file={} fromIndex={} toIndex={}", LogSegment.name(from), from, to);
         return true;
     }
 
     private void insert(SegmentedLog made, long from, long to, long termBehind) throws IOException {
-        Segment aside = made.active();
-        Path path = folder.resolve(Segment.name(from) + Segment.SUFFIX);
+        LogSegment aside = made.active();
+        Path path = folder.resolve(LogSegment.name(from) + LogSegment.SUFFIX);
         // Delete the segments with unreadable headers inside the range, so that recovery does not find them later.
         List<Long> unreadable = files(from + 1, to);
         for (long first : unreadable) {
             deleteFile(first);
         }
         if (!unreadable.isEmpty()) {
-            disk.syncFolder(folder);
+            disk.syncDirectory(folder);
         }
-        disk.delete(folder.resolve(Segment.name(from) + Segment.INDEX_SUFFIX));
+        disk.delete(folder.resolve(LogSegment.name(from) + LogSegment.INDEX_SUFFIX));
         disk.rename(aside.path, path);
-        disk.syncFolder(folder);
-        Segment segment = new Segment(disk, path, aside.header, aside.index);
+        disk.syncDirectory(folder);
+        LogSegment segment = new LogSegment(disk, path, aside.header, aside.index);
         segment.endPosition = aside.endPosition;
         segment.lastIndex = to;
         segment.chain = aside.chain;
         segment.cuts = aside.cuts;
-        Optional<Segment> replaced =
+        Optional<LogSegment> replaced =
                 segments.stream().filter(s -> s.firstIndex() == from).findFirst();
-        List<Segment> after = new ArrayList<>(segments);
+        List<LogSegment> after = new ArrayList<>(segments);
         after.removeIf(s -> s.firstIndex() == from);
         after.add(segment);
-        after.sort(Comparator.comparingLong(Segment::firstIndex));
+        after.sort(Comparator.comparingLong(LogSegment::firstIndex));
         terms = repair().spliced(made.terms, from, to, termBehind);
-        List<ConfigAt> all = new ArrayList<>(configs);
+        List<IndexedMembership> all = new ArrayList<>(configs);
         all.removeIf(c -> c.index() >= from && c.index() <= to);
         made.configs.stream().filter(c -> c.index() >= from).forEach(all::add);
-        all.sort(Comparator.comparingLong(ConfigAt::index));
+        all.sort(Comparator.comparingLong(IndexedMembership::index));
         configs = List.copyOf(all);
         segments = List.copyOf(after);
         losses.forgetDamage(from, to);
@@ -929,13 +946,13 @@ final class SegmentedLog implements RaftLog {
         }
         saveIndex(segment);
         if (replaced.isPresent()) {
-            losses.forgetWorn(replaced.get());
+            losses.clearDegraded(replaced.get());
             replaced.get().drop();
         }
     }
 
     /** Returns whether no write has failed. */
-    boolean isSound() {
+    boolean isHealthy() {
         return failure.isEmpty();
     }
 
@@ -963,7 +980,7 @@ final class SegmentedLog implements RaftLog {
     // Reading
 
     @Override
-    public List<Entry> read(long fromIndex, int bytesMax) throws IOException {
+    public List<LogEntry> read(long fromIndex, int bytesMax) throws IOException {
         while (true) {
             long before = truncations;
             if (fromIndex < firstIndex) {
@@ -972,20 +989,20 @@ final class SegmentedLog implements RaftLog {
             if (fromIndex > lastIndex) {
                 throw new IllegalArgumentException("index " + fromIndex + " is after the last one, " + lastIndex);
             }
-            if (Ranges.covers(losses.damage(), fromIndex)) {
-                throw new DamagedEntryException("index " + fromIndex + " is corrupt");
+            if (CorruptRanges.covers(losses.damage(), fromIndex)) {
+                throw new CorruptEntryException("index " + fromIndex + " is corrupt");
             }
-            List<Segment> all = segments;
-            Segment segment = all.get(holderOf(all, fromIndex));
+            List<LogSegment> all = segments;
+            LogSegment segment = all.get(holderOf(all, fromIndex));
             if (fromIndex < segment.firstIndex() || !acquire(segment)) {
                 continue;
             }
             try {
-                List<Entry> entries = readFrom(segment, fromIndex, bytesMax, before);
+                List<LogEntry> entries = readFrom(segment, fromIndex, bytesMax, before);
                 if (noTruncationSince(before)) {
                     return entries;
                 }
-            } catch (DamagedEntryException e) {
+            } catch (CorruptEntryException e) {
                 if (noTruncationSince(before)) {
                     throw e;
                 }
@@ -997,15 +1014,15 @@ final class SegmentedLog implements RaftLog {
     }
 
     @Override
-    public List<Entry> read(long[] indexes, int from, int to, ByteBuffer room) throws IOException {
+    public List<LogEntry> read(long[] indexes, int from, int to, ByteBuffer room) throws IOException {
         long before = truncations;
         long first = indexes[from];
         if (first >= firstIndex && first <= lastIndex) {
-            List<Segment> all = segments;
-            Segment segment = all.get(holderOf(all, first));
+            List<LogSegment> all = segments;
+            LogSegment segment = all.get(holderOf(all, first));
             if (first >= segment.firstIndex() && first <= segment.lastIndex && acquire(segment)) {
                 try {
-                    List<Entry> entries = readerOf(segment).read(indexes, from, to, room.clear(), losses.damage());
+                    List<LogEntry> entries = readerOf(segment).read(indexes, from, to, room.clear(), losses.damage());
                     if (!entries.isEmpty() && noTruncationSince(before)) {
                         return entries;
                     }
@@ -1018,30 +1035,30 @@ final class SegmentedLog implements RaftLog {
         return read(first, 1).subList(0, 1);
     }
 
-    private SegmentReader readerOf(Segment segment) {
+    private SegmentReader readerOf(LogSegment segment) {
         return new SegmentReader(segment, segment == active());
     }
 
-    private List<Entry> readFrom(Segment segment, long fromIndex, int bytesMax, long before) throws IOException {
+    private List<LogEntry> readFrom(LogSegment segment, long fromIndex, int bytesMax, long before) throws IOException {
         if (fromIndex > segment.lastIndex) {
-            throw new DamagedEntryException("index " + fromIndex + " is lost, after the end of " + segment.fileName());
+            throw new CorruptEntryException("index " + fromIndex + " is lost, after the end of " + segment.fileName());
         }
         SegmentReader reader = readerOf(segment);
-        List<Entry> entries = reader.read(fromIndex, bytesMax, losses.damage());
+        List<LogEntry> entries = reader.read(fromIndex, bytesMax, losses.damage());
         if (entries.isEmpty()) {
             // Scan the whole segment to find the real extent of the corruption, and to rule out a transient read error.
             verify(segment);
-            entries = Ranges.covers(losses.damage(), fromIndex)
+            entries = CorruptRanges.covers(losses.damage(), fromIndex)
                     ? List.of()
                     : reader.read(fromIndex, bytesMax, losses.damage());
         }
         if (entries.isEmpty()) {
             String detail = "fails its checksum, " + reader.problem();
-            Damage found = new Damage(segment.fileName(), fromIndex, fromIndex, detail);
+            CorruptRange found = new CorruptRange(segment.fileName(), fromIndex, fromIndex, detail);
             if (unlessTruncatedSince(before, () -> losses.report(found, this::firstIndex))) {
                 disk.delete(folder.resolve(segment.indexFileName()));
             }
-            throw new DamagedEntryException("index " + fromIndex + " is corrupt in " + segment.fileName());
+            throw new CorruptEntryException("index " + fromIndex + " is corrupt in " + segment.fileName());
         }
         return entries;
     }
@@ -1066,7 +1083,7 @@ final class SegmentedLog implements RaftLog {
 
     @Override
     public void verify() throws IOException {
-        for (Segment segment : segments) {
+        for (LogSegment segment : segments) {
             if (acquire(segment)) {
                 try {
                     verify(segment);
@@ -1077,37 +1094,37 @@ final class SegmentedLog implements RaftLog {
         }
     }
 
-    private void verify(Segment segment) throws IOException {
+    private void verify(LogSegment segment) throws IOException {
         long before = truncations;
-        SegmentScan scan = SegmentCheck.scanOf(segment).run();
-        List<Damage> found = SegmentCheck.found(segment, scan);
+        SegmentScanner scan = SegmentVerifier.scanOf(segment).run();
+        List<CorruptRange> found = SegmentVerifier.found(segment, scan);
         if (unlessTruncatedSince(before, () -> learn(segment, scan, found)) && !found.isEmpty()) {
             disk.delete(folder.resolve(segment.indexFileName()));
         }
     }
 
-    private void learn(Segment segment, SegmentScan scan, List<Damage> found) {
-        segment.index.learn(scan.index);
+    private void learn(LogSegment segment, SegmentScanner scan, List<CorruptRange> found) {
+        segment.index.mergeBreaks(scan.index);
         scan.termsKnown.forEach(losses::knowTerms);
         found.forEach(damaged -> losses.report(damaged, this::firstIndex));
     }
 
     /** Starts verifying the first segment that begins after the index. Returns empty if there is none. */
-    Optional<SegmentCheck> beginCheckBehind(long firstIndex) throws IOException {
-        for (Segment segment : segments) {
+    Optional<SegmentVerifier> beginCheckAfter(long firstIndex) throws IOException {
+        for (LogSegment segment : segments) {
             if (segment.firstIndex() > firstIndex && acquire(segment)) {
-                return Optional.of(new SegmentCheck(segment));
+                return Optional.of(new SegmentVerifier(segment));
             }
         }
         return Optional.empty();
     }
 
     /** Records the findings of a check. Returns false if the segment was truncated during the check. */
-    boolean conclude(SegmentCheck check) throws IOException {
-        Segment segment = check.segment();
-        SegmentScan scan = check.scan();
-        List<Damage> found = SegmentCheck.found(segment, scan);
-        boolean spareLost = !check.isSpareWhole();
+    boolean conclude(SegmentVerifier check) throws IOException {
+        LogSegment segment = check.segment();
+        SegmentScanner scan = check.scan();
+        List<CorruptRange> found = SegmentVerifier.found(segment, scan);
+        boolean spareLost = !check.isRedundancyIntact();
         boolean believed;
         // Like unlessTruncatedSince, but a check takes long, so only truncations of this segment invalidate it.
         synchronized (this) {
@@ -1118,7 +1135,7 @@ final class SegmentedLog implements RaftLog {
             if (believed) {
                 learn(segment, scan, found);
                 if (spareLost && segment != active()) {
-                    losses.reportWorn(segment);
+                    losses.reportDegraded(segment);
                 }
             }
         }
@@ -1129,10 +1146,10 @@ final class SegmentedLog implements RaftLog {
     }
 
     /** Returns the name of the segment's index file if that file is expected but unreadable. */
-    Optional<String> badIndex(Segment segment) throws IOException {
+    Optional<String> badIndex(LogSegment segment) throws IOException {
         boolean wanted = segment != active() && segments.contains(segment) && !losses.hasDamage(segment);
         return wanted
-                        && SealedIndex.load(disk, folder.resolve(segment.indexFileName()))
+                        && SegmentIndexFile.load(disk, folder.resolve(segment.indexFileName()))
                                 .filter(index -> index.epoch() == segment.header.epoch())
                                 .isEmpty()
                 ? Optional.of(segment.indexFileName())
@@ -1140,9 +1157,9 @@ final class SegmentedLog implements RaftLog {
     }
 
     /** Rewrites the named index files, and returns those that were written. Writer thread only. */
-    List<String> renewIndexes(List<String> names) throws IOException {
+    List<String> rewriteIndexes(List<String> names) throws IOException {
         List<String> renewed = new ArrayList<>();
-        for (Segment segment : segments) {
+        for (LogSegment segment : segments) {
             if (segment != active() && !losses.hasDamage(segment) && names.contains(segment.indexFileName())) {
                 saveIndex(segment);
                 renewed.add(segment.indexFileName());
@@ -1152,12 +1169,12 @@ final class SegmentedLog implements RaftLog {
     }
 
     /** Verifies both slots of the tail mark and rewrites them if necessary. Returns whether they were rewritten. */
-    boolean renewedMark() throws IOException {
+    boolean repairMark() throws IOException {
         synchronized (tail) {
             if (tail.isAsWritten()) {
                 return false;
             }
-            tail.fill(mark.encode());
+            tail.saveBoth(mark.encode());
             return true;
         }
     }
@@ -1165,8 +1182,8 @@ final class SegmentedLog implements RaftLog {
     /**
      * Verifies both slots of the membership file and rewrites them if necessary. Returns whether they were rewritten.
      */
-    boolean renewedMemberships() throws IOException {
-        return memberships.renewed();
+    boolean repairMemberships() throws IOException {
+        return memberships.repairIfCorrupt();
     }
 
     @Override
@@ -1181,7 +1198,7 @@ final class SegmentedLog implements RaftLog {
         } finally {
             zeroAhead.close();
             active().release();
-            for (Segment segment : segments) {
+            for (LogSegment segment : segments) {
                 segment.drop();
             }
             tail.close();

@@ -1,7 +1,7 @@
 package io.argosy.raft.storage;
 
 import io.argosy.raft.Membership;
-import io.argosy.raft.core.RestoredState.ConfigAt;
+import io.argosy.raft.core.RestoredRaftState.IndexedMembership;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -18,7 +18,7 @@ import java.util.regex.Pattern;
  * @param term the term of the entry at the index
  * @param config the membership in effect at the index (R25)
  */
-public record SnapshotManifest(long index, long term, Optional<ConfigAt> config, List<SnapshotFile> files) {
+public record SnapshotManifest(long index, long term, Optional<IndexedMembership> config, List<SnapshotFile> files) {
 
     /** Limits the memory that a peer's manifest can make this replica allocate. */
     static final int FILES_MAX = 100_000;
@@ -76,7 +76,7 @@ public record SnapshotManifest(long index, long term, Optional<ConfigAt> config,
                 .putInt(FORMAT)
                 .putLong(index)
                 .putLong(term)
-                .putLong(config.map(ConfigAt::index).orElse(0L))
+                .putLong(config.map(IndexedMembership::index).orElse(0L))
                 .putInt(members.remaining())
                 .put(members)
                 .putInt(files.size());
@@ -105,10 +105,10 @@ public record SnapshotManifest(long index, long term, Optional<ConfigAt> config,
             long term = in.getLong();
             long configIndex = in.getLong();
             int membersBytes = in.getInt();
-            Optional<ConfigAt> config = Optional.empty();
+            Optional<IndexedMembership> config = Optional.empty();
             if (membersBytes > 0) {
                 config = Optional.of(
-                        new ConfigAt(configIndex, Membership.decode(in.slice(in.position(), membersBytes))));
+                        new IndexedMembership(configIndex, Membership.decode(in.slice(in.position(), membersBytes))));
                 in.position(in.position() + membersBytes);
             }
             int count = in.getInt();

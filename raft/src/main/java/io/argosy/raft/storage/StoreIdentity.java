@@ -14,7 +14,7 @@ import java.util.UUID;
  *
  * @param recoveryEpoch how often the group was forcibly recovered; normally 0
  */
-record StoreIdentity(UUID storeUuid, Optional<Adoption> adoption, long recoveryEpoch) {
+record StoreIdentity(UUID storeUuid, Optional<JoinedGroup> adoption, long recoveryEpoch) {
 
     static final String NAME = "identity";
     private static final int MAGIC = 0x41524749;
@@ -23,7 +23,7 @@ record StoreIdentity(UUID storeUuid, Optional<Adoption> adoption, long recoveryE
     private static final int FORMAT_RECOVERED = 2;
 
     /** The name and initial membership of the group that this store joined. */
-    record Adoption(String groupName, Membership membership) {}
+    record JoinedGroup(String groupName, Membership membership) {}
 
     /** Atomically and durably replaces the identity file (R4). */
     void save(Disk disk, Path folder) throws IOException {
@@ -47,10 +47,10 @@ record StoreIdentity(UUID storeUuid, Optional<Adoption> adoption, long recoveryE
     }
 
     /** Returns whether the file on disk still contains this identity. */
-    boolean isOn(Disk disk, Path folder) throws IOException {
+    boolean matchesFile(Disk disk, Path folder) throws IOException {
         try {
             return load(disk, folder).filter(this::equals).isPresent();
-        } catch (DamagedStoreException e) {
+        } catch (CorruptStoreException e) {
             return false;
         }
     }
@@ -63,22 +63,22 @@ record StoreIdentity(UUID storeUuid, Optional<Adoption> adoption, long recoveryE
         ByteBuffer in = AtomicFile.load(disk, path);
         int end = in.remaining() - 4;
         if (end < 32 || in.getInt(end) != Checksums.of(in, 0, end) || in.getInt() != MAGIC) {
-            throw new DamagedStoreException(
+            throw new CorruptStoreException(
                     path + " is corrupt: the identity of the store is unknown. Restore the file, or remove the"
                             + " replica from its group and add it again empty.");
         }
         int format = in.getInt();
         if (format != FORMAT && format != FORMAT_RECOVERED) {
-            throw new DamagedStoreException(path + " has format " + format + ", this version reads up to "
+            throw new CorruptStoreException(path + " has format " + format + ", this version reads up to "
                     + FORMAT_RECOVERED + ": start a newer version.");
         }
         UUID store = new UUID(in.getLong(), in.getLong());
         byte[] name = new byte[in.getInt()];
         in.get(name);
         int membersBytes = in.getInt();
-        Optional<Adoption> adoption = membersBytes == 0
+        Optional<JoinedGroup> adoption = membersBytes == 0
                 ? Optional.empty()
-                : Optional.of(new Adoption(
+                : Optional.of(new JoinedGroup(
                         new String(name, StandardCharsets.UTF_8),
                         Membership.decode(in.slice(in.position(), membersBytes))));
         in.position(in.position() + membersBytes);

@@ -108,7 +108,7 @@ final class TwoSlotFile implements Closeable {
     }
 
     /** Durably writes the value into both slots, so that later corruption of one cannot revive an older value. */
-    void fill(ByteBuffer bytes) throws IOException {
+    void saveBoth(ByteBuffer bytes) throws IOException {
         save(bytes);
         save(bytes);
     }

@@ -121,7 +121,7 @@
  * headersCrc      40          4  of the 32-byte headers of all entries; payloads have their own
  * cuts            44         12  truncations in this segment, this record included: count 4, lowest index 8
  * headCrc         56          4  of epoch, position and bytes 0 to 55
- * body            60          b  frames of {@link io.argosy.raft.Entry}
+ * body            60          b  frames of {@link io.argosy.raft.LogEntry}
  * magic         60+b          4  0xA7B0E502
  * unpaddedBytes 64+b          4  b + 92
  * lastIndex     68+b          8

@@ -15,22 +15,22 @@ import io.argosy.proto.v1.RaftPeerGrpc;
 import io.argosy.proto.v1.StreamOpen;
 import io.argosy.proto.v1.TellTimeRequest;
 import io.argosy.proto.v1.TellTimeResponse;
-import io.argosy.raft.Entry;
 import io.argosy.raft.GroupClock;
-import io.argosy.raft.Member;
+import io.argosy.raft.LogEntry;
 import io.argosy.raft.Membership;
 import io.argosy.raft.RaftConfig;
+import io.argosy.raft.RaftMember;
 import io.argosy.raft.ReplicaId;
-import io.argosy.raft.core.Message;
-import io.argosy.raft.transport.FrameCodec.BadFrameException;
+import io.argosy.raft.core.RaftMessage;
+import io.argosy.raft.transport.RaftFrameCodec.BadFrameException;
 import io.argosy.wire.auth.ClusterSecret;
 import io.argosy.wire.auth.PeerAuthenticator;
 import io.argosy.wire.auth.PeerCredentials;
 import io.argosy.wire.auth.PeerProver;
-import io.argosy.wire.grpc.LateServices;
+import io.argosy.wire.grpc.DeferredServiceRegistry;
+import io.argosy.wire.grpc.MarshallerOverrides;
 import io.argosy.wire.grpc.PeerEndpoints;
-import io.argosy.wire.grpc.Rebinding;
-import io.argosy.wire.name.Addresses;
+import io.argosy.wire.name.HostPortFormat;
 import io.grpc.HandlerRegistry;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
@@ -83,7 +83,7 @@ public final class GrpcPeerTransport implements PeerTransport {
     private static final long CLOSE_MILLIS = 300;
     private static final long CLOCK_MILLIS = 1_000;
     /** The streams to a removed replica stay open for this long, so that it learns of its removal. */
-    private static final long GOODBYE_MILLIS = 2_000;
+    private static final long LINGER_MILLIS = 2_000;
 
     private final RaftConfig config;
     private final UUID storeUuid;
@@ -93,18 +93,18 @@ public final class GrpcPeerTransport implements PeerTransport {
     private final PeerProver prover;
     private final int inboundBytesMax;
     private final AtomicLong sessions;
-    private final Incarnations incarnations;
+    private final DuplicatePeerDetector incarnations;
     private final LongSupplier nanoClock;
     private final GroupClock clock;
 
     /** The peers that reject this process's streams, with their reasons. */
-    private final Map<ReplicaId, String> turnedAwayBy = new ConcurrentHashMap<>();
+    private final Map<ReplicaId, String> rejectedBy = new ConcurrentHashMap<>();
 
     private final ScheduledThreadPoolExecutor timer;
-    private final Map<ReplicaId, BulkLink> bulkLinks = new LinkedHashMap<>();
-    private final StreamLink.Dialing dialing;
+    private final Map<ReplicaId, BulkPeerConnection> bulkLinks = new LinkedHashMap<>();
+    private final OutboundPeerStream.ConnectionContext dialing;
     /** Modified only while holding the monitor. */
-    private final Map<ReplicaId, Map<StreamKind, StreamLink>> links = new ConcurrentHashMap<>();
+    private final Map<ReplicaId, Map<PeerStreamKind, OutboundPeerStream>> links = new ConcurrentHashMap<>();
 
     private final Map<ReplicaId, InetSocketAddress> learned = new ConcurrentHashMap<>();
     private final Map<StreamKey, InboundStream> inbound = new ConcurrentHashMap<>();
@@ -114,7 +114,7 @@ public final class GrpcPeerTransport implements PeerTransport {
     private volatile Optional<PeerListener> listener = Optional.empty();
     private boolean closed;
 
-    private record StreamKey(ReplicaId from, StreamKind kind) {}
+    private record StreamKey(ReplicaId from, PeerStreamKind kind) {}
 
     /**
      * Creates a transport with recovery epoch 0 and no additional services.
@@ -138,7 +138,7 @@ public final class GrpcPeerTransport implements PeerTransport {
                 random,
                 nanoClock,
                 clock,
-                new LateServices());
+                new DeferredServiceRegistry());
     }
 
     /**
@@ -163,9 +163,9 @@ public final class GrpcPeerTransport implements PeerTransport {
         this.moreServices = moreServices;
         this.authenticator = new PeerAuthenticator(credentials, random, nanoClock);
         this.prover = new PeerProver(credentials, config.groupName() + "/" + config.self(), random, CALL_TIMEOUT);
-        this.inboundBytesMax = config.limits().batchBytesMax() + Entry.PAYLOAD_BYTES_MAX + (1 << 16);
+        this.inboundBytesMax = config.limits().batchBytesMax() + LogEntry.PAYLOAD_BYTES_MAX + (1 << 16);
         this.sessions = new AtomicLong(random.nextLong() >>> 2);
-        this.incarnations = new Incarnations(random.nextLong() | 1);
+        this.incarnations = new DuplicatePeerDetector(random.nextLong() | 1);
         this.nanoClock = nanoClock;
         this.clock = clock;
         this.timer = new ScheduledThreadPoolExecutor(1, task -> {
@@ -174,7 +174,7 @@ public final class GrpcPeerTransport implements PeerTransport {
             return thread;
         });
         timer.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
-        this.dialing = new StreamLink.Dialing(timer, prover, random, inboundBytesMax);
+        this.dialing = new OutboundPeerStream.ConnectionContext(timer, prover, random, inboundBytesMax);
     }
 
     @Override
@@ -182,7 +182,7 @@ public final class GrpcPeerTransport implements PeerTransport {
         listener = Optional.of(toTell);
         NettyServerBuilder builder = PeerEndpoints.listener(config.listen(), inboundBytesMax);
         authenticator.guard(builder);
-        builder.addService(Rebinding.aliasing(new Service(toTell).bindService()));
+        builder.addService(MarshallerOverrides.aliasing(new RaftPeerService(toTell).bindService()));
         builder.fallbackHandlerRegistry(moreServices);
         try {
             server = Optional.of(builder.build().start());
@@ -195,22 +195,22 @@ public final class GrpcPeerTransport implements PeerTransport {
     }
 
     private void compareClocks() {
-        clock.look();
-        links.keySet().forEach(this::askForTime);
+        clock.compare();
+        links.keySet().forEach(this::sampleClock);
     }
 
     /** Samples the peer's clock. Older versions do not support this request, so their clocks are not compared. */
-    private void askForTime(ReplicaId peer) {
+    private void sampleClock(ReplicaId peer) {
         Optional.ofNullable(links.get(peer))
-                .flatMap(byKind ->
-                        Objects.requireNonNull(byKind.get(StreamKind.CONTROL)).connection())
+                .flatMap(byKind -> Objects.requireNonNull(byKind.get(PeerStreamKind.CONTROL))
+                        .connection())
                 .ifPresent(channel -> {
                     long askedNanos = nanoClock.getAsLong();
                     var unused = completable(RaftPeerGrpc.newFutureStub(channel)
                                     .withDeadlineAfter(CLOCK_MILLIS, TimeUnit.MILLISECONDS)
                                     .tellTime(TellTimeRequest.getDefaultInstance()))
-                            .thenAccept(
-                                    told -> clock.answered(peer, told.getMillis(), askedNanos, nanoClock.getAsLong()));
+                            .thenAccept(told ->
+                                    clock.recordSample(peer, told.getMillis(), askedNanos, nanoClock.getAsLong()));
                 });
     }
 
@@ -226,7 +226,7 @@ public final class GrpcPeerTransport implements PeerTransport {
         joined.members().forEach(member -> connect(member.id()));
         List<ReplicaId> gone = links.keySet().stream().filter(joined::isRetired).toList();
         if (!gone.isEmpty()) {
-            schedule(() -> disconnect(gone), GOODBYE_MILLIS);
+            schedule(() -> disconnect(gone), LINGER_MILLIS);
         }
     }
 
@@ -242,13 +242,13 @@ public final class GrpcPeerTransport implements PeerTransport {
             return;
         }
         AtomicBoolean up = new AtomicBoolean();
-        Map<StreamKind, StreamLink> byKind = new LinkedHashMap<>();
-        for (StreamKind kind : StreamKind.values()) {
-            long queueBytesMax = kind == StreamKind.CONTROL
+        Map<PeerStreamKind, OutboundPeerStream> byKind = new LinkedHashMap<>();
+        for (PeerStreamKind kind : PeerStreamKind.values()) {
+            long queueBytesMax = kind == PeerStreamKind.CONTROL
                     ? CONTROL_QUEUE_BYTES_MAX
                     : 2L * config.limits().windowBytes() + config.limits().batchBytesMax();
-            LinkEvents events = new LinkEvents(peer, kind, up, listener.get());
-            byKind.put(kind, new StreamLink(peer, address.get(), kind, dialing, queueBytesMax, events));
+            StreamEventHandler events = new StreamEventHandler(peer, kind, up, listener.get());
+            byKind.put(kind, new OutboundPeerStream(peer, address.get(), kind, dialing, queueBytesMax, events));
         }
         links.put(peer, Map.copyOf(byKind));
         byKind.values().forEach(link -> schedule(link::dial, 0));
@@ -256,17 +256,17 @@ public final class GrpcPeerTransport implements PeerTransport {
 
     /** Closes the streams to the peers that are still removed. A truncation may have reverted a removal. */
     private void disconnect(List<ReplicaId> gone) {
-        List<StreamLink> ended = new ArrayList<>();
+        List<OutboundPeerStream> ended = new ArrayList<>();
         synchronized (this) {
             for (ReplicaId peer : gone) {
-                Map<StreamKind, StreamLink> byKind = links.get(peer);
+                Map<PeerStreamKind, OutboundPeerStream> byKind = links.get(peer);
                 if (byKind != null && membership.filter(m -> m.isRetired(peer)).isPresent()) {
                     links.remove(peer);
                     ended.addAll(byKind.values());
                 }
             }
         }
-        ended.forEach(StreamLink::close);
+        ended.forEach(OutboundPeerStream::close);
     }
 
     private void schedule(Runnable task, long delayMillis) {
@@ -278,8 +278,8 @@ public final class GrpcPeerTransport implements PeerTransport {
     }
 
     @Override
-    public void know(ReplicaId peer, String address) {
-        learned.put(peer, Addresses.unresolved(address));
+    public void setAddress(ReplicaId peer, String address) {
+        learned.put(peer, HostPortFormat.unresolved(address));
     }
 
     /**
@@ -292,20 +292,20 @@ public final class GrpcPeerTransport implements PeerTransport {
         return configured
                 .or(() -> membership
                         .flatMap(m -> m.member(peer))
-                        .map(Member::peerAddress)
+                        .map(RaftMember::peerAddress)
                         .filter(address -> !address.isEmpty())
-                        .map(Addresses::unresolved))
+                        .map(HostPortFormat::unresolved))
                 .or(() -> Optional.ofNullable(learned.get(peer)));
     }
 
     @Override
-    public void send(ReplicaId to, Message message) {
-        Map<StreamKind, StreamLink> byKind = links.get(to);
+    public void send(ReplicaId to, RaftMessage message) {
+        Map<PeerStreamKind, OutboundPeerStream> byKind = links.get(to);
         if (byKind == null) {
             log.debug("no link to peer={}, dropped {}", to, message);
             return;
         }
-        StreamLink link = byKind.get(StreamKind.of(message));
+        OutboundPeerStream link = byKind.get(PeerStreamKind.of(message));
         if (link != null) {
             link.send(message);
         }
@@ -328,19 +328,19 @@ public final class GrpcPeerTransport implements PeerTransport {
     }
 
     @Override
-    public CompletableFuture<Bulk.Answer> bulk(ReplicaId peer, Bulk.Request request) {
-        BulkLink link;
+    public CompletableFuture<BulkTransfer.Response> bulk(ReplicaId peer, BulkTransfer.Request request) {
+        BulkPeerConnection link;
         synchronized (bulkLinks) {
             Optional<InetSocketAddress> address = addressOf(peer);
             if (address.isEmpty() || membership.isEmpty()) {
                 return CompletableFuture.failedFuture(
                         new IllegalStateException("no connection to replica " + peer + " yet"));
             }
-            link = bulkLinks.computeIfAbsent(peer, p -> new BulkLink(address.get(), prover, inboundBytesMax));
+            link = bulkLinks.computeIfAbsent(peer, p -> new BulkPeerConnection(address.get(), prover, inboundBytesMax));
         }
-        return link.call(BulkCodec.encode(opening(peer, 0), request)).thenApply(response -> {
+        return link.call(BulkTransferCodec.encode(opening(peer, 0), request)).thenApply(response -> {
             try {
-                return BulkCodec.decode(response);
+                return BulkTransferCodec.decode(response);
             } catch (BadFrameException e) {
                 throw new CompletionException(e);
             }
@@ -351,9 +351,9 @@ public final class GrpcPeerTransport implements PeerTransport {
         Membership joined = membership.orElseThrow(() -> new IllegalStateException("dialed before joining a group"));
         return StreamOpen.newBuilder()
                 .setVersion(VERSION)
-                .setGroupUuid(FrameCodec.encode(joined.groupUuid()))
+                .setGroupUuid(RaftFrameCodec.encode(joined.groupUuid()))
                 .setFromId(config.self().value())
-                .setFromStoreUuid(FrameCodec.encode(storeUuid))
+                .setFromStoreUuid(RaftFrameCodec.encode(storeUuid))
                 .setToId(peer.value())
                 .setSession(session)
                 .setRecoveryEpoch(recoveryEpoch.getAsLong())
@@ -365,7 +365,7 @@ public final class GrpcPeerTransport implements PeerTransport {
     /** Returns this replica's address, which is sent so that a peer that does not know this replica yet can respond. */
     private String ownAddress() {
         InetSocketAddress own = Objects.requireNonNull(config.peers().get(config.self()));
-        return Addresses.text(own);
+        return HostPortFormat.text(own);
     }
 
     /**
@@ -373,7 +373,7 @@ public final class GrpcPeerTransport implements PeerTransport {
      * or one with a copy of its store.
      */
     private void endStreamsOfOthers(ReplicaId peer) {
-        for (StreamKind kind : StreamKind.values()) {
+        for (PeerStreamKind kind : PeerStreamKind.values()) {
             InboundStream stream = inbound.get(new StreamKey(peer, kind));
             if (stream != null && incarnations.isElsewhere(peer, stream.incarnation)) {
                 stream.end(
@@ -389,7 +389,7 @@ public final class GrpcPeerTransport implements PeerTransport {
     }
 
     private String where(ReplicaId peer) {
-        return addressOf(peer).map(Addresses::text).orElse("an unknown address");
+        return addressOf(peer).map(HostPortFormat::text).orElse("an unknown address");
     }
 
     /** Connects back to a peer that is in neither the configuration nor the membership, so that responses reach it. */
@@ -398,7 +398,7 @@ public final class GrpcPeerTransport implements PeerTransport {
             return;
         }
         try {
-            learned.put(peer, Addresses.unresolved(address));
+            learned.put(peer, HostPortFormat.unresolved(address));
             connect(peer);
         } catch (IllegalArgumentException e) {
             log.warn("peer={} reports that it listens at {}", peer, address);
@@ -445,7 +445,8 @@ public final class GrpcPeerTransport implements PeerTransport {
                     ? Optional.empty()
                     : Optional.of(membership(answer.getMembership()));
             return new StoreDescription(
-                    new Member(new ReplicaId(answer.getReplicaId()), FrameCodec.decodeUuid(answer.getStoreUuid())),
+                    new RaftMember(
+                            new ReplicaId(answer.getReplicaId()), RaftFrameCodec.decodeUuid(answer.getStoreUuid())),
                     group);
         } catch (BadFrameException | IllegalArgumentException e) {
             throw Status.INTERNAL.withDescription(e.getMessage()).asRuntimeException();
@@ -468,13 +469,13 @@ public final class GrpcPeerTransport implements PeerTransport {
     /**
      * Returns the rejection reason if peers consider this process a duplicate that runs on a copy of a replica's store.
      */
-    public Optional<String> keptOut() {
-        return incarnations.refusal();
+    public Optional<String> copyRejection() {
+        return incarnations.rejection();
     }
 
     /** Returns the reason if a peer rejects this process's streams, such as a different secret, group or version. */
-    public Optional<String> turnedAway() {
-        return turnedAwayBy.entrySet().stream()
+    public Optional<String> peerRejection() {
+        return rejectedBy.entrySet().stream()
                 .findFirst()
                 .map(peer -> "replica " + peer.getKey() + " rejects connections from this replica: " + peer.getValue());
     }
@@ -485,8 +486,8 @@ public final class GrpcPeerTransport implements PeerTransport {
     }
 
     /** Returns descriptions of the duplicate processes that recently tried to connect, for operators. */
-    public List<String> copiesLately() {
-        return incarnations.copiesLately(nanoClock.getAsLong());
+    public List<String> recentCopies() {
+        return incarnations.recentCopies(nanoClock.getAsLong());
     }
 
     /** Returns the bound port, which differs from the configured port if that is 0. */
@@ -496,18 +497,18 @@ public final class GrpcPeerTransport implements PeerTransport {
 
     @Override
     public void close() {
-        List<StreamLink> all = new ArrayList<>();
+        List<OutboundPeerStream> all = new ArrayList<>();
         synchronized (this) {
             closed = true;
             links.values().forEach(byKind -> all.addAll(byKind.values()));
         }
         timer.shutdownNow();
-        all.forEach(StreamLink::close);
+        all.forEach(OutboundPeerStream::close);
         synchronized (bulkLinks) {
-            bulkLinks.values().forEach(BulkLink::close);
+            bulkLinks.values().forEach(BulkPeerConnection::close);
         }
         try {
-            for (StreamLink link : all) {
+            for (OutboundPeerStream link : all) {
                 link.awaitClosed(CLOSE_MILLIS);
             }
             if (server.isPresent()) {
@@ -520,12 +521,12 @@ public final class GrpcPeerTransport implements PeerTransport {
         }
     }
 
-    private Optional<Status> refusal(StreamOpen open) throws BadFrameException {
+    private Optional<Status> rejection(StreamOpen open) throws BadFrameException {
         String us = "replica " + config.self() + " of group " + config.groupName();
         if (open.getVersion() != VERSION) {
             return precondition(us + " speaks version " + VERSION + ", not " + open.getVersion());
         }
-        UUID theirs = FrameCodec.decodeUuid(open.getGroupUuid());
+        UUID theirs = RaftFrameCodec.decodeUuid(open.getGroupUuid());
         if (membership.isEmpty()) {
             return precondition(us + " belongs to no group yet, the caller to group UUID " + theirs);
         }
@@ -546,9 +547,9 @@ public final class GrpcPeerTransport implements PeerTransport {
                 || open.getFromId() == config.self().value()) {
             return precondition(us + " was called by a replica " + open.getFromId());
         }
-        UUID store = FrameCodec.decodeUuid(open.getFromStoreUuid());
+        UUID store = RaftFrameCodec.decodeUuid(open.getFromStoreUuid());
         ReplicaId sender = new ReplicaId(open.getFromId());
-        if (ours.givesToAnother(sender, store)) {
+        if (ours.hasOtherStore(sender, store)) {
             return denied("replica " + open.getFromId() + " is store "
                     + ours.member(sender).orElseThrow().storeUuid() + " in the group of " + us
                     + ", the caller is store " + store);
@@ -564,15 +565,15 @@ public final class GrpcPeerTransport implements PeerTransport {
         return Optional.of(Status.PERMISSION_DENIED.withDescription(text));
     }
 
-    private final class LinkEvents implements StreamLink.Events {
+    private final class StreamEventHandler implements OutboundPeerStream.StreamListener {
         private final ReplicaId peer;
-        private final StreamKind kind;
+        private final PeerStreamKind kind;
         /** Whether the peer was seen alive since it was last reported dead. Shared by all streams to the peer. */
         private final AtomicBoolean up;
 
         private final PeerListener toTell;
 
-        LinkEvents(ReplicaId peer, StreamKind kind, AtomicBoolean up, PeerListener toTell) {
+        StreamEventHandler(ReplicaId peer, PeerStreamKind kind, AtomicBoolean up, PeerListener toTell) {
             this.peer = peer;
             this.kind = kind;
             this.up = up;
@@ -582,20 +583,20 @@ public final class GrpcPeerTransport implements PeerTransport {
         @Override
         public void opened(long session, long incarnation) {
             up.set(true);
-            turnedAwayBy.remove(peer);
+            rejectedBy.remove(peer);
             incarnations.reached(peer, kind, incarnation);
             endStreamsOfOthers(peer);
-            if (kind == StreamKind.APPEND) {
+            if (kind == PeerStreamKind.APPEND) {
                 toTell.peerReset(peer, session);
             } else {
-                askForTime(peer); // This replica may be elected before the next periodic clock check.
+                sampleClock(peer); // This replica may be elected before the next periodic clock check.
             }
         }
 
         @Override
         public void broke() {
             incarnations.broke(peer, kind);
-            if (kind == StreamKind.APPEND) {
+            if (kind == PeerStreamKind.APPEND) {
                 toTell.peerUnreachable(peer);
             }
         }
@@ -609,15 +610,15 @@ public final class GrpcPeerTransport implements PeerTransport {
         }
 
         @Override
-        public void takenForCopy(String reason) {
-            if (incarnations.refusedBy(peer, reason)) {
+        public void rejectedAsCopy(String reason) {
+            if (incarnations.rejectedBy(peer, reason)) {
                 log.error("this process is rejected from its group by peer={} reason={}", peer, reason);
             }
         }
 
         @Override
-        public void turnedAway(String reason) {
-            turnedAwayBy.put(peer, reason);
+        public void rejected(String reason) {
+            rejectedBy.put(peer, reason);
         }
 
         @Override
@@ -631,34 +632,34 @@ public final class GrpcPeerTransport implements PeerTransport {
         }
     }
 
-    private final class Service extends RaftPeerGrpc.RaftPeerImplBase {
+    private final class RaftPeerService extends RaftPeerGrpc.RaftPeerImplBase {
 
         private final PeerListener toTell;
 
-        Service(PeerListener toTell) {
+        RaftPeerService(PeerListener toTell) {
             this.toTell = toTell;
         }
 
         @Override
         public StreamObserver<RaftFrame> control(StreamObserver<RaftFrame> answers) {
-            return new InboundStream(StreamKind.CONTROL, answers, toTell);
+            return new InboundStream(PeerStreamKind.CONTROL, answers, toTell);
         }
 
         @Override
         public StreamObserver<RaftFrame> append(StreamObserver<RaftFrame> answers) {
-            return new InboundStream(StreamKind.APPEND, answers, toTell);
+            return new InboundStream(PeerStreamKind.APPEND, answers, toTell);
         }
 
         @Override
         public void bulk(BulkRequest request, StreamObserver<BulkResponse> answer) {
-            Bulk.Request decoded;
+            BulkTransfer.Request decoded;
             try {
-                Optional<Status> refusal = refusal(request.getOpen());
+                Optional<Status> refusal = rejection(request.getOpen());
                 if (refusal.isPresent()) {
                     answer.onError(refusal.get().asRuntimeException());
                     return;
                 }
-                decoded = BulkCodec.decode(request);
+                decoded = BulkTransferCodec.decode(request);
             } catch (BadFrameException e) {
                 answer.onError(
                         Status.INVALID_ARGUMENT.withDescription(e.getMessage()).asRuntimeException());
@@ -667,7 +668,7 @@ public final class GrpcPeerTransport implements PeerTransport {
             var unused = toTell.bulk(new ReplicaId(request.getOpen().getFromId()), decoded)
                     .whenComplete((given, failure) -> {
                         if (failure == null) {
-                            answer.onNext(BulkCodec.encode(given));
+                            answer.onNext(BulkTransferCodec.encode(given));
                             answer.onCompleted();
                         } else {
                             answer.onError(Status.UNAVAILABLE
@@ -683,12 +684,12 @@ public final class GrpcPeerTransport implements PeerTransport {
             StoreDescription description = toTell.describeStore();
             DescribeStoreResponse.Builder response = DescribeStoreResponse.newBuilder()
                     .setReplicaId(description.member().id().value())
-                    .setStoreUuid(FrameCodec.encode(description.member().storeUuid()))
+                    .setStoreUuid(RaftFrameCodec.encode(description.member().storeUuid()))
                     .setGroupName(config.groupName())
                     .setIncarnation(incarnations.own());
             description
                     .membership()
-                    .ifPresent(group -> response.setGroupUuid(FrameCodec.encode(group.groupUuid()))
+                    .ifPresent(group -> response.setGroupUuid(RaftFrameCodec.encode(group.groupUuid()))
                             .setMembership(encoded(group)));
             answer.onNext(response.build());
             answer.onCompleted();
@@ -730,7 +731,7 @@ public final class GrpcPeerTransport implements PeerTransport {
     /** A stream that a peer opened. gRPC invokes its callbacks from one thread at a time. */
     private final class InboundStream implements StreamObserver<RaftFrame> {
 
-        private final StreamKind kind;
+        private final PeerStreamKind kind;
         private final StreamObserver<RaftFrame> answers;
         private final PeerListener toTell;
         /**
@@ -743,7 +744,7 @@ public final class GrpcPeerTransport implements PeerTransport {
         private final @Nullable SocketAddress caller = PeerAuthenticator.REMOTE_ADDRESS.get();
         private volatile boolean done;
 
-        InboundStream(StreamKind kind, StreamObserver<RaftFrame> answers, PeerListener toTell) {
+        InboundStream(PeerStreamKind kind, StreamObserver<RaftFrame> answers, PeerListener toTell) {
             this.kind = kind;
             this.answers = answers;
             this.toTell = toTell;
@@ -758,7 +759,7 @@ public final class GrpcPeerTransport implements PeerTransport {
                 if (from.isEmpty()) {
                     open(frame);
                 } else {
-                    toTell.received(from.get(), FrameCodec.decode(frame));
+                    toTell.received(from.get(), RaftFrameCodec.decode(frame));
                 }
             } catch (BadFrameException e) {
                 log.warn("bad frame from peer={} kind={} reason={}", from, kind, e.getMessage());
@@ -771,11 +772,11 @@ public final class GrpcPeerTransport implements PeerTransport {
                 throw new BadFrameException("a stream begins with StreamOpen, not " + frame.getFrameCase());
             }
             StreamOpen open = frame.getOpen();
-            Optional<Status> refusal = refusal(open);
+            Optional<Status> refusal = rejection(open);
             if (refusal.isPresent()) {
                 // Log only once this store has a group. Before that, every peer's first stream is rejected here.
                 if (membership.isPresent()) {
-                    authenticator.logRefusal(
+                    authenticator.logRejection(
                             PeerAuthenticator.REMOTE_ADDRESS.get(),
                             String.valueOf(refusal.get().getDescription()));
                 }
@@ -787,13 +788,13 @@ public final class GrpcPeerTransport implements PeerTransport {
             if (!incarnations.isElsewhere(sender, incarnation)) {
                 accept(sender, open);
             } else if (incarnations.isCopy(sender, incarnation)) {
-                refuseCopy(sender, open);
+                rejectCopy(sender, open);
             } else {
                 // The peer has restarted or is duplicated. Checking asynchronously is safe, because it waits for the
                 // response.
                 var unused = incarnationAt(sender).whenComplete((there, failure) -> {
                     if (failure == null && there != 0 && there != incarnation) {
-                        refuseCopy(sender, open);
+                        rejectCopy(sender, open);
                     } else {
                         accept(sender, open);
                     }
@@ -801,7 +802,7 @@ public final class GrpcPeerTransport implements PeerTransport {
             }
         }
 
-        private void refuseCopy(ReplicaId sender, StreamOpen open) {
+        private void rejectCopy(ReplicaId sender, StreamOpen open) {
             String text = "two processes run with the data of replica " + sender + ": the replica, at " + where(sender)
                     + ", and a copy, which reports that it listens at " + open.getFromAddress()
                     + " and is rejected. Stop the copy. To make it a separate replica, empty its data directory"
@@ -810,7 +811,7 @@ public final class GrpcPeerTransport implements PeerTransport {
                 log.error("{} caller={}", text, caller);
             }
             Metadata trailers = new Metadata();
-            trailers.put(StreamLink.COPY, "yes");
+            trailers.put(OutboundPeerStream.COPY, "yes");
             end(Status.PERMISSION_DENIED.withDescription(text), trailers);
         }
 
@@ -826,7 +827,7 @@ public final class GrpcPeerTransport implements PeerTransport {
                     answers.onNext(RaftFrame.newBuilder()
                             .setOpen(open.toBuilder()
                                     .setFromId(config.self().value())
-                                    .setFromStoreUuid(FrameCodec.encode(storeUuid))
+                                    .setFromStoreUuid(RaftFrameCodec.encode(storeUuid))
                                     .setToId(open.getFromId())
                                     .setIncarnation(incarnations.own()))
                             .build());

@@ -1,9 +1,9 @@
 package io.argosy.raft.transport;
 
-import io.argosy.raft.Member;
 import io.argosy.raft.Membership;
+import io.argosy.raft.RaftMember;
 import io.argosy.raft.ReplicaId;
-import io.argosy.raft.core.Message;
+import io.argosy.raft.core.RaftMessage;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
@@ -16,7 +16,7 @@ public interface PeerTransport extends AutoCloseable {
     /**
      * Sends a message. Appends and their responses use the append connection, and all others the control connection.
      */
-    void send(ReplicaId to, Message message);
+    void send(ReplicaId to, RaftMessage message);
 
     /**
      * Opens streams to all members of the group. Called when the store joins a group, and after each membership change;
@@ -30,7 +30,7 @@ public interface PeerTransport extends AutoCloseable {
      *
      * @throws IllegalArgumentException if the address is not host:port
      */
-    void know(ReplicaId peer, String address);
+    void setAddress(ReplicaId peer, String address);
 
     CompletableFuture<StoreDescription> describeStore(ReplicaId peer);
 
@@ -39,7 +39,7 @@ public interface PeerTransport extends AutoCloseable {
     /**
      * Requests snapshot or log data from a peer. Fails if the peer is unreachable or does not respond within a minute.
      */
-    CompletableFuture<Bulk.Answer> bulk(ReplicaId peer, Bulk.Request request);
+    CompletableFuture<BulkTransfer.Response> bulk(ReplicaId peer, BulkTransfer.Request request);
 
     /**
      * Returns whether the local clock differs from the majority's, so that another replica should be the leader (R62).
@@ -56,12 +56,12 @@ public interface PeerTransport extends AutoCloseable {
      *
      * @param membership empty while the store belongs to no group
      */
-    record StoreDescription(Member member, Optional<Membership> membership) {}
+    record StoreDescription(RaftMember member, Optional<Membership> membership) {}
 
     /** Receives transport events. The transport must hold no lock during a call, which may run the event loop. */
     interface PeerListener {
 
-        void received(ReplicaId from, Message message);
+        void received(ReplicaId from, RaftMessage message);
 
         /** Called when a new append stream to the peer has opened. */
         void peerReset(ReplicaId peer, long session);
@@ -73,7 +73,7 @@ public interface PeerTransport extends AutoCloseable {
         void peerLost(ReplicaId peer);
 
         /** Handles a peer's request for snapshot or log data. The response may wait for disk I/O. */
-        CompletableFuture<Bulk.Answer> bulk(ReplicaId from, Bulk.Request request);
+        CompletableFuture<BulkTransfer.Response> bulk(ReplicaId from, BulkTransfer.Request request);
 
         StoreDescription describeStore();
 

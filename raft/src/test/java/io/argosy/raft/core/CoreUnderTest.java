@@ -2,24 +2,24 @@ package io.argosy.raft.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.raft.Entry;
 import io.argosy.raft.EntryType;
-import io.argosy.raft.Member;
+import io.argosy.raft.LogEntry;
 import io.argosy.raft.Membership;
+import io.argosy.raft.RaftMember;
+import io.argosy.raft.RaftRole;
 import io.argosy.raft.ReplicaId;
-import io.argosy.raft.Role;
-import io.argosy.raft.core.Effects.LogRead;
-import io.argosy.raft.core.Effects.Outbound;
-import io.argosy.raft.core.Effects.Persist;
-import io.argosy.raft.core.Effects.ReadReady;
-import io.argosy.raft.core.Message.AppendRequest;
-import io.argosy.raft.core.Message.AppendResponse;
-import io.argosy.raft.core.Message.HeartbeatResponse;
-import io.argosy.raft.core.Message.Refusal;
-import io.argosy.raft.core.Message.VoteRequest;
-import io.argosy.raft.core.Message.VoteResponse;
-import io.argosy.raft.core.RestoredState.ConfigAt;
-import io.argosy.raft.core.RestoredState.TermStart;
+import io.argosy.raft.core.RaftMessage.AppendRequest;
+import io.argosy.raft.core.RaftMessage.AppendResponse;
+import io.argosy.raft.core.RaftMessage.HeartbeatResponse;
+import io.argosy.raft.core.RaftMessage.VoteRejection;
+import io.argosy.raft.core.RaftMessage.VoteRequest;
+import io.argosy.raft.core.RaftMessage.VoteResponse;
+import io.argosy.raft.core.RaftOutput.LogRead;
+import io.argosy.raft.core.RaftOutput.OutboundMessage;
+import io.argosy.raft.core.RaftOutput.PersistRequest;
+import io.argosy.raft.core.RaftOutput.ReadReady;
+import io.argosy.raft.core.RestoredRaftState.IndexedMembership;
+import io.argosy.raft.core.RestoredRaftState.TermStart;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -38,21 +38,21 @@ final class CoreUnderTest {
 
     final RaftCore core;
     private final ReplicaId self;
-    final List<Outbound> sent = new ArrayList<>();
-    final ArrayDeque<Persist> pending = new ArrayDeque<>();
+    final List<OutboundMessage> sent = new ArrayList<>();
+    final ArrayDeque<PersistRequest> pending = new ArrayDeque<>();
     final List<ReadReady> readsReady = new ArrayList<>();
     final List<Long> readsFailed = new ArrayList<>();
     final List<LogRead> logReads = new ArrayList<>();
     long applyIndex;
     private long nowNanos = 1_000 * MILLI;
 
-    CoreUnderTest(CoreConfig config, RestoredState restored) {
+    CoreUnderTest(RaftCoreConfig config, RestoredRaftState restored) {
         self = config.self();
         core = new RaftCore(config, restored, new SplittableRandom(1), nowNanos);
     }
 
-    static CoreConfig config(ReplicaId self) {
-        return new CoreConfig(
+    static RaftCoreConfig config(ReplicaId self) {
+        return new RaftCoreConfig(
                 self,
                 new UUID(7, self.value()),
                 50 * MILLI,
@@ -65,15 +65,15 @@ final class CoreUnderTest {
     }
 
     static Membership group(int voters) {
-        List<Member> members = new ArrayList<>();
+        List<RaftMember> members = new ArrayList<>();
         for (int i = 1; i <= voters; i++) {
-            members.add(new Member(new ReplicaId(i), new UUID(7, i)));
+            members.add(new RaftMember(new ReplicaId(i), new UUID(7, i)));
         }
         return new Membership(new UUID(1, 1), members);
     }
 
     /** A replica of a group whose log holds entries of these terms from index 1 on; all on disk, none in memory. */
-    static RestoredState restored(int voters, long term, long... entryTerms) {
+    static RestoredRaftState restored(int voters, long term, long... entryTerms) {
         List<TermStart> terms = new ArrayList<>();
         terms.add(new TermStart(0, 0));
         for (int i = 0; i < entryTerms.length; i++) {
@@ -81,9 +81,9 @@ final class CoreUnderTest {
                 terms.add(new TermStart(i + 1, entryTerms[i]));
             }
         }
-        return new RestoredState(
+        return new RestoredRaftState(
                 new HardState(term, Optional.empty()),
-                List.of(new ConfigAt(1, group(voters))),
+                List.of(new IndexedMembership(1, group(voters))),
                 1,
                 entryTerms.length,
                 terms,
@@ -117,23 +117,23 @@ final class CoreUnderTest {
 
     /** Follower of leader 2 in the term. */
     CoreUnderTest following(long term) {
-        receive(TWO, new Message.Heartbeat(term, 0, 0, 0));
+        receive(TWO, new RaftMessage.Heartbeat(term, 0, 0, 0));
         settle();
         sent.clear();
         return this;
     }
 
     void elect(ReplicaId... electors) {
-        tickUntil(Role.PRE_CANDIDATE, 700);
+        tickUntil(RaftRole.PRE_CANDIDATE, 700);
         for (ReplicaId elector : electors) {
-            receive(elector, new VoteResponse(core.term() + 1, true, true, Refusal.NONE));
+            receive(elector, new VoteResponse(core.term() + 1, true, true, VoteRejection.NONE));
         }
-        assertThat(core.role()).isEqualTo(Role.CANDIDATE);
+        assertThat(core.role()).isEqualTo(RaftRole.CANDIDATE);
         settle();
         for (ReplicaId elector : electors) {
-            receive(elector, new VoteResponse(core.term(), true, false, Refusal.NONE));
+            receive(elector, new VoteResponse(core.term(), true, false, VoteRejection.NONE));
         }
-        assertThat(core.role()).isEqualTo(Role.LEADER);
+        assertThat(core.role()).isEqualTo(RaftRole.LEADER);
         take();
     }
 
@@ -147,7 +147,7 @@ final class CoreUnderTest {
         return nowNanos;
     }
 
-    void receive(ReplicaId from, Message message) {
+    void receive(ReplicaId from, RaftMessage message) {
         core.receive(from, message, nowNanos);
     }
 
@@ -163,14 +163,14 @@ final class CoreUnderTest {
         receive(from, new HeartbeatResponse(core.term(), round, 0, 0, 0, false, 1));
     }
 
-    RaftCore.Proposed propose(int bytes) {
+    RaftCore.ProposalDecision propose(int bytes) {
         ByteBuffer payload = ByteBuffer.allocate(bytes);
-        return core.propose(EntryType.COMMAND, payload, Entry.crcOf(payload));
+        return core.propose(EntryType.COMMAND, payload, LogEntry.crcOf(payload));
     }
 
     /** Takes the effects of a turn; what is to be persisted waits. */
-    Effects take() {
-        Effects effects = core.takeEffects();
+    RaftOutput take() {
+        RaftOutput effects = core.takeEffects();
         effects.persist().ifPresent(pending::add);
         sent.addAll(effects.sendNow());
         readsReady.addAll(effects.readsReady());
@@ -182,8 +182,8 @@ final class CoreUnderTest {
     }
 
     /** Completes the oldest disk request. */
-    Persist persistOne() {
-        Persist done = pending.removeFirst();
+    PersistRequest persistOne() {
+        PersistRequest done = pending.removeFirst();
         core.persisted(done.sequence());
         sent.addAll(done.sendAfterDurable());
         return done;
@@ -209,7 +209,7 @@ final class CoreUnderTest {
         }
     }
 
-    void tickUntil(Role role, long withinMillis) {
+    void tickUntil(RaftRole role, long withinMillis) {
         for (long i = 0; i < withinMillis && core.role() != role; i += 10) {
             tickFor(10);
         }
@@ -223,9 +223,9 @@ final class CoreUnderTest {
 
     // -------------------------------------------------------------------------------------------------- what it said
 
-    List<Message> sentTo(ReplicaId to) {
-        List<Message> messages = new ArrayList<>();
-        for (Outbound outbound : sent) {
+    List<RaftMessage> sentTo(ReplicaId to) {
+        List<RaftMessage> messages = new ArrayList<>();
+        for (OutboundMessage outbound : sent) {
             if (outbound.to().equals(to)) {
                 messages.add(outbound.message());
             }
@@ -233,11 +233,11 @@ final class CoreUnderTest {
         return messages;
     }
 
-    <M extends Message> List<M> sentTo(ReplicaId to, Class<M> type) {
+    <M extends RaftMessage> List<M> sentTo(ReplicaId to, Class<M> type) {
         return sentTo(to).stream().filter(type::isInstance).map(type::cast).toList();
     }
 
-    <M extends Message> M lastTo(ReplicaId to, Class<M> type) {
+    <M extends RaftMessage> M lastTo(ReplicaId to, Class<M> type) {
         List<M> messages = sentTo(to, type);
         assertThat(messages)
                 .as("%s to %s among %s", type.getSimpleName(), to, sent)
@@ -247,19 +247,20 @@ final class CoreUnderTest {
 
     // ------------------------------------------------------------------------------------------------------ messages
 
-    static Entry entry(long index, long term) {
-        return Entry.of(index, term, EntryType.COMMAND, ByteBuffer.allocate(10).putLong(0, index * 1_000 + term));
+    static LogEntry entry(long index, long term) {
+        return LogEntry.of(
+                index, term, EntryType.COMMAND, ByteBuffer.allocate(10).putLong(0, index * 1_000 + term));
     }
 
-    static List<Entry> entries(long fromIndex, long... terms) {
-        List<Entry> entries = new ArrayList<>();
+    static List<LogEntry> entries(long fromIndex, long... terms) {
+        List<LogEntry> entries = new ArrayList<>();
         for (int i = 0; i < terms.length; i++) {
             entries.add(entry(fromIndex + i, terms[i]));
         }
         return entries;
     }
 
-    static AppendRequest append(long term, long prev, long prevTerm, long commit, List<Entry> entries) {
+    static AppendRequest append(long term, long prev, long prevTerm, long commit, List<LogEntry> entries) {
         return new AppendRequest(term, prev, prevTerm, commit, 77, entries, false);
     }
 

@@ -5,14 +5,14 @@ import static io.argosy.raft.core.CoreUnderTest.THREE;
 import static io.argosy.raft.core.CoreUnderTest.TWO;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.raft.Member;
 import io.argosy.raft.MembershipChange;
 import io.argosy.raft.MembershipChange.AddLearner;
 import io.argosy.raft.MembershipChange.Promote;
 import io.argosy.raft.MembershipChange.Remove;
+import io.argosy.raft.RaftMember;
 import io.argosy.raft.ReplicaId;
-import io.argosy.raft.core.Message.AppendResponse;
-import io.argosy.raft.core.Message.HeartbeatResponse;
+import io.argosy.raft.core.RaftMessage.AppendResponse;
+import io.argosy.raft.core.RaftMessage.HeartbeatResponse;
 import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 class ForbiddenTextsTest {
 
     private static final ReplicaId FOUR = new ReplicaId(4);
-    private static final Member FOURTH = new Member(FOUR, new UUID(9, 4));
+    private static final RaftMember FOURTH = new RaftMember(FOUR, new UUID(9, 4));
 
     @Test
     void aNewLeaderAsksForPatience() {
@@ -57,14 +57,14 @@ class ForbiddenTextsTest {
 
         refused(
                 one,
-                new AddLearner(new Member(FOUR, taken)),
+                new AddLearner(new RaftMember(FOUR, taken)),
                 "store " + taken
                         + " is already a member, as replica 2: start the new replica with an empty data directory,"
                         + " not with a copy");
         UUID other = new UUID(9, 9);
         refused(
                 one,
-                new AddLearner(new Member(TWO, other)),
+                new AddLearner(new RaftMember(TWO, other)),
                 "id 2 belongs to store " + taken + ", not to store " + other + ": a new or wiped disk needs a new id;"
                         + " remove the old replica once the new one is a voter");
     }
@@ -86,7 +86,7 @@ class ForbiddenTextsTest {
     @Test
     void aHollowReplicaForbidsWhatCouldLoseTheLastCopy() {
         CoreUnderTest one = CoreUnderTest.establishedLeader();
-        one.core.holds(1, 1);
+        one.core.setLogRange(1, 1);
         completeFrom(one, TWO, 1);
 
         refused(one, new Remove(TWO), "replica 3 has not reported the range of its log to this leader yet: try again");
@@ -148,10 +148,10 @@ class ForbiddenTextsTest {
         refusal(one.core.transferLeadership(Optional.of(to), one.now()), text);
     }
 
-    private static void refusal(Decision decision, String text) {
+    private static void refusal(ChangeDecision decision, String text) {
         assertThat(decision)
                 .isInstanceOfSatisfying(
-                        Decision.Refused.class,
+                        ChangeDecision.Rejected.class,
                         refused -> assertThat(refused.why().text()).isEqualTo(text));
     }
 

@@ -6,9 +6,9 @@ import static io.argosy.raft.core.CoreUnderTest.TWO;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.raft.MembershipChange;
-import io.argosy.raft.Role;
-import io.argosy.raft.core.Message.HeartbeatResponse;
-import io.argosy.raft.core.Message.TimeoutNow;
+import io.argosy.raft.RaftRole;
+import io.argosy.raft.core.RaftMessage.HeartbeatResponse;
+import io.argosy.raft.core.RaftMessage.TimeoutNow;
 import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -44,7 +44,7 @@ class FullDiskTest {
         one.core.diskFull(true);
         tickAnswered(one, 15_000, true);
 
-        assertThat(one.core.role()).isEqualTo(Role.LEADER);
+        assertThat(one.core.role()).isEqualTo(RaftRole.LEADER);
         assertThat(one.sentTo(TWO, TimeoutNow.class)).isEmpty();
     }
 
@@ -54,15 +54,16 @@ class FullDiskTest {
         one.core.diskFull(true);
         tickAnswered(one, 100, true);
 
-        assertThat(one.core.transferLeadership(Optional.of(TWO), one.now())).isInstanceOf(Decision.HandingOver.class);
+        assertThat(one.core.transferLeadership(Optional.of(TWO), one.now()))
+                .isInstanceOf(ChangeDecision.TransferStarted.class);
     }
 
     /** A higher priority alone does not make a full replica the better leader. */
     @Test
     void leaderThatIsFullForAMomentKeepsWhatAFullReplicaWouldGet() {
         CoreUnderTest one = CoreUnderTest.establishedLeader();
-        MembershipChange higher = new MembershipChange.Prioritise(TWO, 200);
-        assertThat(one.core.changeMembership(higher, one.now())).isInstanceOf(Decision.Appended.class);
+        MembershipChange higher = new MembershipChange.SetPriority(TWO, 200);
+        assertThat(one.core.changeMembership(higher, one.now())).isInstanceOf(ChangeDecision.Appended.class);
         one.settle();
         one.accept(TWO, 12, one.core.lastIndex());
         one.accept(THREE, 13, one.core.lastIndex());
@@ -89,12 +90,12 @@ class FullDiskTest {
         CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 4).following(4);
         one.core.diskFull(true);
 
-        one.receive(TWO, new Message.Heartbeat(4, 0, 0, 0));
+        one.receive(TWO, new RaftMessage.Heartbeat(4, 0, 0, 0));
         one.take();
 
         assertThat(one.lastTo(TWO, HeartbeatResponse.class).diskSlow()).isTrue();
         one.tickFor(590);
-        assertThat(one.core.role()).isEqualTo(Role.FOLLOWER);
-        one.tickUntil(Role.PRE_CANDIDATE, 400);
+        assertThat(one.core.role()).isEqualTo(RaftRole.FOLLOWER);
+        one.tickUntil(RaftRole.PRE_CANDIDATE, 400);
     }
 }

@@ -10,19 +10,19 @@ import static io.argosy.raft.core.CoreUnderTest.vote;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.argosy.raft.Entry;
 import io.argosy.raft.EntryType;
+import io.argosy.raft.LogEntry;
 import io.argosy.raft.Membership;
 import io.argosy.raft.RaftConfig;
-import io.argosy.raft.Role;
-import io.argosy.raft.core.Message.AppendRequest;
-import io.argosy.raft.core.Message.AppendResponse;
-import io.argosy.raft.core.Message.Heartbeat;
-import io.argosy.raft.core.Message.Refusal;
-import io.argosy.raft.core.Message.VoteRequest;
-import io.argosy.raft.core.Message.VoteResponse;
-import io.argosy.raft.core.RestoredState.ConfigAt;
-import io.argosy.raft.core.RestoredState.TermStart;
+import io.argosy.raft.RaftRole;
+import io.argosy.raft.core.RaftMessage.AppendRequest;
+import io.argosy.raft.core.RaftMessage.AppendResponse;
+import io.argosy.raft.core.RaftMessage.Heartbeat;
+import io.argosy.raft.core.RaftMessage.VoteRejection;
+import io.argosy.raft.core.RaftMessage.VoteRequest;
+import io.argosy.raft.core.RaftMessage.VoteResponse;
+import io.argosy.raft.core.RestoredRaftState.IndexedMembership;
+import io.argosy.raft.core.RestoredRaftState.TermStart;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -34,13 +34,13 @@ import org.junit.jupiter.api.Test;
 class LostEntriesTest {
 
     /** Entries 4 and 5 of term 2 are lost, and may never have been durable. */
-    private static final LostRange TORN = new LostRange(4, 5, true, true);
+    private static final LostEntryRange TORN = new LostEntryRange(4, 5, true, true);
     /** They were durable once. */
-    private static final LostRange ROTTEN = new LostRange(4, 5, true, false);
+    private static final LostEntryRange ROTTEN = new LostEntryRange(4, 5, true, false);
     /** They were durable once, and nothing tells what they were. */
-    private static final LostRange UNKNOWN = new LostRange(4, 5, false, false);
+    private static final LostEntryRange UNKNOWN = new LostEntryRange(4, 5, false, false);
 
-    private static CoreUnderTest replicaThatLost(int voters, LostRange lost) {
+    private static CoreUnderTest replicaThatLost(int voters, LostEntryRange lost) {
         CoreUnderTest one = CoreUnderTest.of(ONE, voters, 2, 0, 1, 1, 2, 2);
         one.core.damaged(List.of(lost));
         return one;
@@ -61,7 +61,7 @@ class LostEntriesTest {
             one.settle();
 
             assertThat(one.lastTo(TWO, VoteResponse.class))
-                    .isEqualTo(new VoteResponse(3, false, false, Refusal.LOG_BEHIND));
+                    .isEqualTo(new VoteResponse(3, false, false, VoteRejection.LOG_BEHIND));
         }
 
         @Test
@@ -72,7 +72,7 @@ class LostEntriesTest {
             one.settle();
 
             assertThat(one.lastTo(TWO, VoteResponse.class))
-                    .isEqualTo(new VoteResponse(3, false, false, Refusal.LOST_MORE));
+                    .isEqualTo(new VoteResponse(3, false, false, VoteRejection.LOST_MORE));
         }
 
         @Test
@@ -82,7 +82,7 @@ class LostEntriesTest {
             one.receive(TWO, givesUp(3, 2, 1));
             one.settle();
 
-            assertThat(one.lastTo(TWO, VoteResponse.class).refusal()).isEqualTo(Refusal.LOG_BEHIND);
+            assertThat(one.lastTo(TWO, VoteResponse.class).refusal()).isEqualTo(VoteRejection.LOG_BEHIND);
         }
 
         @Test
@@ -92,7 +92,7 @@ class LostEntriesTest {
             one.receive(TWO, givesUp(3, 3, 1));
             one.settle();
 
-            assertThat(one.lastTo(TWO, VoteResponse.class).refusal()).isEqualTo(Refusal.LOG_BEHIND);
+            assertThat(one.lastTo(TWO, VoteResponse.class).refusal()).isEqualTo(VoteRejection.LOG_BEHIND);
         }
 
         @Test
@@ -110,12 +110,12 @@ class LostEntriesTest {
         void nothingIsGivenUpWhileASnapshotIsTakenOver() {
             CoreUnderTest one = replicaThatLost(3, TORN);
             one.core.needSnapshot(2);
-            assertThat(one.core.beginInstall(2, 1)).isEqualTo(RaftCore.Install.STATE_ONLY);
+            assertThat(one.core.beginInstall(2, 1)).isEqualTo(RaftCore.SnapshotAction.STATE_ONLY);
 
             one.receive(TWO, givesUp(3, 3, 1));
             one.settle();
 
-            assertThat(one.lastTo(TWO, VoteResponse.class).refusal()).isEqualTo(Refusal.LOG_BEHIND);
+            assertThat(one.lastTo(TWO, VoteResponse.class).refusal()).isEqualTo(VoteRejection.LOG_BEHIND);
         }
 
         @Test
@@ -123,7 +123,7 @@ class LostEntriesTest {
             CoreUnderTest one = CoreUnderTest.of(ONE, 3, 2, 0, 1, 1);
             one.receive(TWO, append(2, 3, 1, 1, List.of()));
             one.settle();
-            assertThat(one.core.beginInstall(9, 2)).isEqualTo(RaftCore.Install.STATE_AND_LOG);
+            assertThat(one.core.beginInstall(9, 2)).isEqualTo(RaftCore.SnapshotAction.STATE_AND_LOG);
 
             one.receive(TWO, new Heartbeat(2, 3, 0, 77));
             one.settle();
@@ -142,7 +142,7 @@ class LostEntriesTest {
             one.receive(TWO, givesUp(3, 3, 1));
             one.settle();
 
-            assertThat(one.lastTo(TWO, VoteResponse.class).refusal()).isEqualTo(Refusal.ALREADY_VOTED);
+            assertThat(one.lastTo(TWO, VoteResponse.class).refusal()).isEqualTo(VoteRejection.ALREADY_VOTED);
         }
     }
 
@@ -153,11 +153,11 @@ class LostEntriesTest {
         void replicaCampaignsWithWhatIsInFrontOfTheLossAndWithoutItsOwnVote() {
             CoreUnderTest one = replicaThatLost(3, ROTTEN);
 
-            one.tickUntil(Role.PRE_CANDIDATE, 700);
+            one.tickUntil(RaftRole.PRE_CANDIDATE, 700);
 
             assertThat(one.lastTo(TWO, VoteRequest.class)).isEqualTo(preVote(3, 3, 1));
-            one.receive(TWO, new VoteResponse(3, true, true, Refusal.NONE));
-            assertThat(one.core.role()).isEqualTo(Role.PRE_CANDIDATE);
+            one.receive(TWO, new VoteResponse(3, true, true, VoteRejection.NONE));
+            assertThat(one.core.role()).isEqualTo(RaftRole.PRE_CANDIDATE);
         }
 
         @Test
@@ -180,56 +180,56 @@ class LostEntriesTest {
         @Test
         void allVotersMustAnswerBeforeWhatMayHaveBeenAcknowledgedIsGivenUp() {
             CoreUnderTest one = replicaThatLost(3, TORN);
-            one.tickUntil(Role.PRE_CANDIDATE, 700);
-            one.receive(TWO, new VoteResponse(2, false, true, Refusal.LOST_MORE));
-            assertThat(one.core.role()).isEqualTo(Role.PRE_CANDIDATE);
-            one.receive(THREE, new VoteResponse(3, true, true, Refusal.NONE));
+            one.tickUntil(RaftRole.PRE_CANDIDATE, 700);
+            one.receive(TWO, new VoteResponse(2, false, true, VoteRejection.LOST_MORE));
+            assertThat(one.core.role()).isEqualTo(RaftRole.PRE_CANDIDATE);
+            one.receive(THREE, new VoteResponse(3, true, true, VoteRejection.NONE));
             one.settle();
-            assertThat(one.core.role()).isEqualTo(Role.CANDIDATE);
+            assertThat(one.core.role()).isEqualTo(RaftRole.CANDIDATE);
 
-            one.receive(TWO, new VoteResponse(3, false, false, Refusal.LOST_MORE));
+            one.receive(TWO, new VoteResponse(3, false, false, VoteRejection.LOST_MORE));
             one.settle();
-            assertThat(one.core.role()).isEqualTo(Role.CANDIDATE);
+            assertThat(one.core.role()).isEqualTo(RaftRole.CANDIDATE);
             assertThat(one.lastTo(TWO, VoteRequest.class)).isEqualTo(vote(3, 3, 1));
-            one.receive(THREE, new VoteResponse(3, true, false, Refusal.NONE));
+            one.receive(THREE, new VoteResponse(3, true, false, VoteRejection.NONE));
             one.settle();
 
             assertThat(one.lastTo(TWO, VoteRequest.class)).isEqualTo(givesUp(3, 3, 1));
             // Its own vote and that of 3 are enough by now.
-            assertThat(one.core.role()).isEqualTo(Role.LEADER);
+            assertThat(one.core.role()).isEqualTo(RaftRole.LEADER);
         }
 
         @Test
         void allLostTheSameAndTheyGoOnTogether() {
             CoreUnderTest one = replicaThatLost(3, TORN);
-            one.tickUntil(Role.PRE_CANDIDATE, 700);
-            one.receive(TWO, new VoteResponse(2, false, true, Refusal.LOST_MORE));
-            one.receive(THREE, new VoteResponse(2, false, true, Refusal.LOST_MORE));
+            one.tickUntil(RaftRole.PRE_CANDIDATE, 700);
+            one.receive(TWO, new VoteResponse(2, false, true, VoteRejection.LOST_MORE));
+            one.receive(THREE, new VoteResponse(2, false, true, VoteRejection.LOST_MORE));
             one.settle();
-            one.receive(TWO, new VoteResponse(3, false, false, Refusal.LOST_MORE));
-            one.receive(THREE, new VoteResponse(3, false, false, Refusal.LOST_MORE));
+            one.receive(TWO, new VoteResponse(3, false, false, VoteRejection.LOST_MORE));
+            one.receive(THREE, new VoteResponse(3, false, false, VoteRejection.LOST_MORE));
             one.settle();
-            assertThat(one.core.role()).isEqualTo(Role.CANDIDATE);
+            assertThat(one.core.role()).isEqualTo(RaftRole.CANDIDATE);
             assertThat(one.lastTo(THREE, VoteRequest.class)).isEqualTo(givesUp(3, 3, 1));
 
-            one.receive(THREE, new VoteResponse(3, true, false, Refusal.NONE));
+            one.receive(THREE, new VoteResponse(3, true, false, VoteRejection.NONE));
 
-            assertThat(one.core.role()).isEqualTo(Role.LEADER);
+            assertThat(one.core.role()).isEqualTo(RaftRole.LEADER);
         }
 
         @Test
         void answerOfAnOlderTermIsNoNack() {
             CoreUnderTest one = replicaThatLost(3, TORN);
-            one.tickUntil(Role.PRE_CANDIDATE, 700);
-            one.receive(TWO, new VoteResponse(2, false, true, Refusal.LOST_MORE));
-            one.receive(THREE, new VoteResponse(2, false, true, Refusal.LOST_MORE));
+            one.tickUntil(RaftRole.PRE_CANDIDATE, 700);
+            one.receive(TWO, new VoteResponse(2, false, true, VoteRejection.LOST_MORE));
+            one.receive(THREE, new VoteResponse(2, false, true, VoteRejection.LOST_MORE));
             one.settle();
 
-            one.receive(TWO, new VoteResponse(2, false, true, Refusal.LOST_MORE));
-            one.receive(THREE, new VoteResponse(2, false, true, Refusal.LOST_MORE));
+            one.receive(TWO, new VoteResponse(2, false, true, VoteRejection.LOST_MORE));
+            one.receive(THREE, new VoteResponse(2, false, true, VoteRejection.LOST_MORE));
             one.settle();
 
-            assertThat(one.core.role()).isEqualTo(Role.CANDIDATE);
+            assertThat(one.core.role()).isEqualTo(RaftRole.CANDIDATE);
             assertThat(one.sentTo(THREE, VoteRequest.class)).noneMatch(VoteRequest::givesUp);
         }
 
@@ -237,10 +237,10 @@ class LostEntriesTest {
         void oneReplicaAloneGoesOnWithoutItsTornTail() {
             CoreUnderTest one = replicaThatLost(1, TORN);
 
-            one.tickUntil(Role.CANDIDATE, 700);
+            one.tickUntil(RaftRole.CANDIDATE, 700);
             one.settle();
 
-            assertThat(one.core.role()).isEqualTo(Role.LEADER);
+            assertThat(one.core.role()).isEqualTo(RaftRole.LEADER);
             assertThat(one.core.commitIndex()).isEqualTo(4);
         }
 
@@ -250,14 +250,14 @@ class LostEntriesTest {
 
             one.tickFor(3_000);
 
-            assertThat(one.core.role()).isNotEqualTo(Role.LEADER);
+            assertThat(one.core.role()).isNotEqualTo(RaftRole.LEADER);
             assertThat(one.core.lastIndex()).isEqualTo(5);
         }
 
         @Test
         void replicaThatLostSomethingCommittedDoesNotCampaign() {
             CoreUnderTest one = CoreUnderTest.of(ONE, 3, 2, 0, 1, 1, 2, 2);
-            one.core.damaged(List.of(new LostRange(1, 1, true, false), TORN));
+            one.core.damaged(List.of(new LostEntryRange(1, 1, true, false), TORN));
 
             one.tickFor(3_000);
 
@@ -267,16 +267,16 @@ class LostEntriesTest {
         @Test
         void candidateThatFindsDamageStepsBack() {
             CoreUnderTest one = CoreUnderTest.of(ONE, 3, 2, 0, 1, 1, 2, 2);
-            one.tickUntil(Role.PRE_CANDIDATE, 700);
-            one.receive(TWO, new VoteResponse(3, true, true, Refusal.NONE));
+            one.tickUntil(RaftRole.PRE_CANDIDATE, 700);
+            one.receive(TWO, new VoteResponse(3, true, true, VoteRejection.NONE));
             one.settle();
-            assertThat(one.core.role()).isEqualTo(Role.CANDIDATE);
+            assertThat(one.core.role()).isEqualTo(RaftRole.CANDIDATE);
 
             one.core.damaged(List.of(ROTTEN));
-            one.receive(TWO, new VoteResponse(3, true, false, Refusal.NONE));
+            one.receive(TWO, new VoteResponse(3, true, false, VoteRejection.NONE));
             one.settle();
 
-            assertThat(one.core.role()).isEqualTo(Role.FOLLOWER);
+            assertThat(one.core.role()).isEqualTo(RaftRole.FOLLOWER);
         }
     }
 
@@ -291,11 +291,11 @@ class LostEntriesTest {
             one.settle();
             long index = one.core.lastIndex();
 
-            one.core.damaged(List.of(new LostRange(index, index, true, false)));
+            one.core.damaged(List.of(new LostEntryRange(index, index, true, false)));
             one.accept(TWO, 12, index);
             one.settle();
 
-            assertThat(one.core.role()).isEqualTo(Role.FOLLOWER);
+            assertThat(one.core.role()).isEqualTo(RaftRole.FOLLOWER);
             assertThat(one.core.commitIndex()).isEqualTo(before);
         }
     }
@@ -310,7 +310,7 @@ class LostEntriesTest {
         }
 
         /** For the time in which others may commit the entries. */
-        private CoreUnderTest followerWhoWaitedLongEnough(LostRange lost) {
+        private CoreUnderTest followerWhoWaitedLongEnough(LostEntryRange lost) {
             CoreUnderTest one = replicaThatLost(3, lost);
             waitLongEnough(one, 3);
             return one;
@@ -320,7 +320,7 @@ class LostEntriesTest {
             answerTo(one, append(3, 5, 2, commitIndex, List.of()));
             for (int i = 0; i < 130; i++) {
                 one.tickFor(10);
-                one.receive(TWO, new Message.Heartbeat(3, commitIndex, 0, 0));
+                one.receive(TWO, new RaftMessage.Heartbeat(3, commitIndex, 0, 0));
             }
             one.settle();
         }
@@ -351,29 +351,29 @@ class LostEntriesTest {
 
         @Test
         void foundingMembershipIsReplacedByTheSame() {
-            RestoredState whole = CoreUnderTest.restored(3, 2, 0, 1, 1, 2, 2);
+            RestoredRaftState whole = CoreUnderTest.restored(3, 2, 0, 1, 1, 2, 2);
             CoreUnderTest one = new CoreUnderTest(
                     CoreUnderTest.config(ONE),
-                    new RestoredState(whole.hardState(), whole.configs(), 1, 5, whole.terms(), 0, true));
-            one.core.damaged(List.of(new LostRange(1, 5, false, false)));
+                    new RestoredRaftState(whole.hardState(), whole.configs(), 1, 5, whole.terms(), 0, true));
+            one.core.damaged(List.of(new LostEntryRange(1, 5, false, false)));
             waitLongEnough(one, 0);
             Membership founding = one.core.membership().orElseThrow().membership();
-            List<Entry> all = new ArrayList<>();
-            all.add(Entry.of(1, 0, EntryType.CONFIG, founding.encode()));
+            List<LogEntry> all = new ArrayList<>();
+            all.add(LogEntry.of(1, 0, EntryType.CONFIG, founding.encode()));
             all.addAll(entries(2, 1, 1, 3));
 
             AppendResponse replaced = answerTo(one, append(3, 0, 0, 0, all));
 
             assertThat(replaced.rejected()).isFalse();
             assertThat(replaced.index()).isEqualTo(4);
-            assertThat(one.core.membership().map(ConfigAt::membership)).contains(founding);
+            assertThat(one.core.membership().map(IndexedMembership::membership)).contains(founding);
         }
 
         /** The header of the file after the lost entries says that the last of them was of term 2. */
         @Test
         void aLostEntryThatMustHaveBeenOfALaterTermThanTheLeadersIsReplacedAtOnce() {
             CoreUnderTest one = CoreUnderTest.of(ONE, 3, 2, 0, 1, 1, 1, 2, 2);
-            one.core.damaged(List.of(new LostRange(4, 5, false, false)));
+            one.core.damaged(List.of(new LostEntryRange(4, 5, false, false)));
 
             AppendResponse answer = answerTo(one, append(3, 3, 1, 3, entries(4, 1, 1, 1, 1)));
 
@@ -385,19 +385,19 @@ class LostEntriesTest {
         void replicaVotesAsIfItHadWhatItGaveUpUntilTheLeadersLogHasTakenItsPlace() {
             CoreUnderTest one = followerWhoWaitedLongEnough(UNKNOWN);
             one.receive(TWO, append(3, 3, 1, 3, entries(4, 2)));
-            Effects.Persist persist = one.take().persist().orElseThrow();
+            RaftOutput.PersistRequest persist = one.take().persist().orElseThrow();
             assertThat(persist.truncateFrom()).hasValue(4);
             assertThat(persist.hardState()).contains(new HardState(3, Optional.empty(), new LogEnd(2, 5)));
             one.settle();
 
-            one.tickUntil(Role.PRE_CANDIDATE, 1_000);
+            one.tickUntil(RaftRole.PRE_CANDIDATE, 1_000);
             one.receive(THREE, vote(4, 4, 2));
             one.settle();
-            assertThat(one.lastTo(THREE, VoteResponse.class).refusal()).isEqualTo(Refusal.LOG_BEHIND);
+            assertThat(one.lastTo(THREE, VoteResponse.class).refusal()).isEqualTo(VoteRejection.LOG_BEHIND);
 
             one.receive(TWO, append(5, 4, 2, 3, entries(5, 3)));
             one.settle();
-            one.tickUntil(Role.PRE_CANDIDATE, 1_000);
+            one.tickUntil(RaftRole.PRE_CANDIDATE, 1_000);
             one.receive(THREE, vote(9, 5, 3));
             one.settle();
             assertThat(one.lastTo(THREE, VoteResponse.class).granted()).isTrue();
@@ -410,15 +410,15 @@ class LostEntriesTest {
         private static CoreUnderTest replicaThatLostItsOnlyFile() {
             CoreUnderTest one = new CoreUnderTest(
                     CoreUnderTest.config(ONE),
-                    new RestoredState(
+                    new RestoredRaftState(
                             new HardState(3, Optional.empty()),
-                            List.of(new ConfigAt(1, CoreUnderTest.group(3))),
+                            List.of(new IndexedMembership(1, CoreUnderTest.group(3))),
                             6,
                             8,
                             List.of(new TermStart(8, 2)),
                             5,
                             false));
-            one.core.damaged(List.of(new LostRange(6, 8, false, false)));
+            one.core.damaged(List.of(new LostEntryRange(6, 8, false, false)));
             return one;
         }
 
@@ -446,7 +446,7 @@ class LostEntriesTest {
                 one.receive(
                         TWO, inFront == 0 ? append(3, 5, 2, 5, entries(6, 3)) : append(3, 4, 2, 5, entries(5, 2, 3)));
 
-                Effects.Persist persist = one.take().persist().orElseThrow();
+                RaftOutput.PersistRequest persist = one.take().persist().orElseThrow();
                 assertThat(persist.truncateFrom()).hasValue(6);
                 assertThat(persist.prevTerm()).isEqualTo(2);
                 one.settle();
@@ -469,26 +469,27 @@ class LostEntriesTest {
         @Test
         void aMembershipAmongWhatIsRepairedIsInForceBeforeTheReplicaCanLead() {
             CoreUnderTest one = replicaThatLost(3, UNKNOWN);
-            Membership later = one.core.membership().orElseThrow().membership().withFlush(RaftConfig.Flush.ASYNC);
-            List<ConfigAt> onDisk = List.of(new ConfigAt(1, CoreUnderTest.group(3)), new ConfigAt(4, later));
+            Membership later = one.core.membership().orElseThrow().membership().withFlush(RaftConfig.FlushMode.ASYNC);
+            List<IndexedMembership> onDisk =
+                    List.of(new IndexedMembership(1, CoreUnderTest.group(3)), new IndexedMembership(4, later));
             one.receive(TWO, append(3, 5, 2, 5, entries(6, 3)));
             one.settle();
 
             one.core.repaired(List.of(new TermStart(1, 0), new TermStart(2, 1), new TermStart(4, 2)), onDisk);
 
-            assertThat(one.core.membership()).contains(new ConfigAt(4, later));
-            assertThat(one.core.isWhole()).isFalse();
+            assertThat(one.core.membership()).contains(new IndexedMembership(4, later));
+            assertThat(one.core.isIntact()).isFalse();
         }
 
         @Test
         void aMembershipIsNotInForceAnyMoreWhenAnotherEntryComesBackInItsPlace() {
             CoreUnderTest one = replicaThatLost(3, UNKNOWN);
-            ConfigAt founding = one.core.membership().orElseThrow();
-            Membership later = founding.membership().withFlush(RaftConfig.Flush.ASYNC);
+            IndexedMembership founding = one.core.membership().orElseThrow();
+            Membership later = founding.membership().withFlush(RaftConfig.FlushMode.ASYNC);
             one.receive(TWO, append(3, 5, 2, 5, entries(6, 3)));
             one.settle();
             List<TermStart> terms = List.of(new TermStart(1, 0), new TermStart(2, 1), new TermStart(4, 2));
-            one.core.repaired(terms, List.of(founding, new ConfigAt(4, later)));
+            one.core.repaired(terms, List.of(founding, new IndexedMembership(4, later)));
 
             one.core.repaired(terms, List.of(founding));
 
@@ -498,94 +499,94 @@ class LostEntriesTest {
         @Test
         void aCandidateThatLearnsOfAnotherMembershipBeginsAnew() {
             CoreUnderTest one = replicaThatLost(3, TORN);
-            ConfigAt founding = one.core.membership().orElseThrow();
-            Membership later = founding.membership().withFlush(RaftConfig.Flush.ASYNC);
-            one.tickUntil(Role.PRE_CANDIDATE, 700);
+            IndexedMembership founding = one.core.membership().orElseThrow();
+            Membership later = founding.membership().withFlush(RaftConfig.FlushMode.ASYNC);
+            one.tickUntil(RaftRole.PRE_CANDIDATE, 700);
 
             one.core.repaired(
                     List.of(new TermStart(1, 0), new TermStart(2, 1), new TermStart(4, 2)),
-                    List.of(founding, new ConfigAt(4, later)));
+                    List.of(founding, new IndexedMembership(4, later)));
 
-            assertThat(one.core.role()).isEqualTo(Role.FOLLOWER);
+            assertThat(one.core.role()).isEqualTo(RaftRole.FOLLOWER);
         }
 
         @Test
         void aMembershipThatTheDiskIsStillToDropIsNotTakenOver() {
             CoreUnderTest one = CoreUnderTest.of(ONE, 3, 2, 0, 1, 1, 2, 2);
             one.receive(TWO, append(3, 3, 1, 3, entries(4, 3)));
-            Membership dropped = CoreUnderTest.group(3).withFlush(RaftConfig.Flush.ASYNC);
+            Membership dropped = CoreUnderTest.group(3).withFlush(RaftConfig.FlushMode.ASYNC);
 
             one.core.repaired(
                     List.of(new TermStart(1, 0)),
-                    List.of(one.core.membership().orElseThrow(), new ConfigAt(5, dropped)));
+                    List.of(one.core.membership().orElseThrow(), new IndexedMembership(5, dropped)));
 
-            assertThat(one.core.membership().map(ConfigAt::index)).contains(1L);
+            assertThat(one.core.membership().map(IndexedMembership::index)).contains(1L);
         }
 
         /** The entries after it may have been acknowledged, whatever the term of the lost entry was. */
         @Test
         void aSnapshotOfALostEntryTakesNothingAwayOfWhatLiesBehindIt() {
             CoreUnderTest one = CoreUnderTest.of(ONE, 3, 2, 0, 1, 1, 1, 1, 1, 2);
-            one.core.damaged(List.of(new LostRange(4, 7, false, false)));
+            one.core.damaged(List.of(new LostEntryRange(4, 7, false, false)));
 
-            assertThat(one.core.beginInstall(5, 2)).isEqualTo(RaftCore.Install.NOT_YET);
-            Effects.Persist persist = one.take().persist().orElseThrow();
+            assertThat(one.core.beginInstall(5, 2)).isEqualTo(RaftCore.SnapshotAction.NOT_YET);
+            RaftOutput.PersistRequest persist = one.take().persist().orElseThrow();
             assertThat(persist.hardState()).contains(new HardState(2, Optional.empty(), new LogEnd(2, 7)));
-            assertThat(one.core.beginInstall(5, 2)).isEqualTo(RaftCore.Install.NOT_YET);
+            assertThat(one.core.beginInstall(5, 2)).isEqualTo(RaftCore.SnapshotAction.NOT_YET);
             one.settle();
-            assertThat(one.core.beginInstall(5, 2)).isEqualTo(RaftCore.Install.STATE_AND_LOG);
+            assertThat(one.core.beginInstall(5, 2)).isEqualTo(RaftCore.SnapshotAction.STATE_AND_LOG);
             one.core.installed(5, 2, Optional.empty());
 
             one.receive(TWO, vote(3, 5, 2));
             one.settle();
-            assertThat(one.lastTo(TWO, VoteResponse.class).refusal()).isEqualTo(Refusal.LOG_BEHIND);
+            assertThat(one.lastTo(TWO, VoteResponse.class).refusal()).isEqualTo(VoteRejection.LOG_BEHIND);
         }
 
         @Test
         @Tag("R26")
         void aSnapshotBehindWhichTheStateHasGoneOnMeanwhileIsOfNoUse() {
             CoreUnderTest one = followerThatCommittedAllOfFive();
-            one.core.damaged(List.of(new LostRange(4, 4, true, false)));
+            one.core.damaged(List.of(new LostEntryRange(4, 4, true, false)));
             one.core.needSnapshot(4);
 
             one.core.applied(5); // repaired, which is told in a moment
 
-            assertThat(one.core.beginInstall(4, 2)).isEqualTo(RaftCore.Install.NO);
+            assertThat(one.core.beginInstall(4, 2)).isEqualTo(RaftCore.SnapshotAction.NO);
         }
 
         @Test
         void aSnapshotIsNoLongerNeededOnceTheEntryThatStoppedTheStateIsRepaired() {
             CoreUnderTest one = followerThatCommittedAllOfFive();
-            one.core.damaged(List.of(new LostRange(4, 4, true, false)));
+            one.core.damaged(List.of(new LostEntryRange(4, 4, true, false)));
             one.core.needSnapshot(4);
 
             one.core.damaged(List.of());
 
-            one.tickUntil(Role.PRE_CANDIDATE, 1_000);
-            assertThat(one.core.role()).isEqualTo(Role.PRE_CANDIDATE);
+            one.tickUntil(RaftRole.PRE_CANDIDATE, 1_000);
+            assertThat(one.core.role()).isEqualTo(RaftRole.PRE_CANDIDATE);
         }
 
         @Test
         void aLostStateStillNeedsASnapshotOnceADamagedEntryIsRepaired() {
             CoreUnderTest one = followerThatCommittedAllOfFive();
-            one.core.damaged(List.of(new LostRange(4, 4, true, false)));
+            one.core.damaged(List.of(new LostEntryRange(4, 4, true, false)));
             one.core.needSnapshot(2);
             one.core.needSnapshot(4);
 
             one.core.damaged(List.of());
 
             one.tickFor(5_000);
-            assertThat(one.core.role()).isEqualTo(Role.FOLLOWER);
+            assertThat(one.core.role()).isEqualTo(RaftRole.FOLLOWER);
         }
 
         /** The log on disk is empty already, and the core hears of that while something else becomes durable. */
         @Test
         void whatIsGivenUpWithASnapshotIsRememberedWhileItIsTakenOver() {
             CoreUnderTest one = CoreUnderTest.of(ONE, 3, 2, 0, 1, 1, 1, 1, 1, 2);
-            one.core.damaged(List.of(new LostRange(4, 6, false, false)));
-            assertThat(one.core.beginInstall(5, 2)).isEqualTo(RaftCore.Install.NOT_YET);
+            one.core.damaged(List.of(new LostEntryRange(4, 6, false, false)));
+            assertThat(one.core.beginInstall(5, 2)).isEqualTo(RaftCore.SnapshotAction.NOT_YET);
             one.settle();
-            assertThat(one.core.beginInstall(5, 2)).isEqualTo(RaftCore.Install.STATE_AND_LOG);
+            assertThat(one.core.beginInstall(5, 2)).isEqualTo(RaftCore.SnapshotAction.STATE_AND_LOG);
 
             one.core.damaged(List.of());
             one.receive(THREE, vote(3, 3, 1));
@@ -605,7 +606,7 @@ class LostEntriesTest {
             one.settle();
             one.receive(TWO, append(3, 8, 3, 8, List.of()));
             one.settle();
-            one.core.damaged(List.of(new LostRange(7, 8, false, false)));
+            one.core.damaged(List.of(new LostEntryRange(7, 8, false, false)));
             one.tickFor(5_000);
 
             one.receive(THREE, vote(9, 6, 3));
@@ -618,13 +619,13 @@ class LostEntriesTest {
         @Test
         void aSnapshotThatEndsAmongLostEntriesIsFetchedAndTakenOver() {
             CoreUnderTest one = CoreUnderTest.of(ONE, 3, 2, 0, 1, 1, 2, 2, 2, 2);
-            one.core.damaged(List.of(new LostRange(5, 7, false, false)));
+            one.core.damaged(List.of(new LostEntryRange(5, 7, false, false)));
 
-            one.receive(TWO, new Message.SnapshotOffer(3, 6, 2));
+            one.receive(TWO, new RaftMessage.SnapshotOffer(3, 6, 2));
 
             assertThat(one.take().fetchSnapshot()).contains(TWO);
             one.settle();
-            assertThat(one.core.beginInstall(7, 2)).isEqualTo(RaftCore.Install.STATE_AND_LOG);
+            assertThat(one.core.beginInstall(7, 2)).isEqualTo(RaftCore.SnapshotAction.STATE_AND_LOG);
         }
 
         private static CoreUnderTest followerThatCommittedAllOfFive() {
@@ -638,9 +639,9 @@ class LostEntriesTest {
         @Test
         void theTermOfALostEntryIsNoLowerThanThatOfWhatIsCommittedInFrontOfIt() {
             CoreUnderTest one = CoreUnderTest.of(ONE, 3, 3, 0, 1, 1, 1, 1, 1, 1);
-            one.core.damaged(List.of(new LostRange(4, 7, false, false)));
+            one.core.damaged(List.of(new LostEntryRange(4, 7, false, false)));
             answerTo(one, append(3, 3, 1, 5, entries(4, 3, 3)));
-            List<ConfigAt> memberships = List.of(one.core.membership().orElseThrow());
+            List<IndexedMembership> memberships = List.of(one.core.membership().orElseThrow());
 
             one.core.repaired(List.of(new TermStart(1, 0), new TermStart(2, 1), new TermStart(4, 3)), memberships);
 
@@ -652,7 +653,7 @@ class LostEntriesTest {
         @Test
         void aLostEntryThatMustHaveBeenOfAnEarlierTermThanTheLeadersIsReplacedAtOnce() {
             CoreUnderTest one = CoreUnderTest.of(ONE, 3, 3, 0, 1, 1, 1, 1, 1, 1);
-            one.core.damaged(List.of(new LostRange(4, 6, false, false)));
+            one.core.damaged(List.of(new LostEntryRange(4, 6, false, false)));
             answerTo(one, append(3, 3, 1, 5, entries(4, 3, 3)));
 
             assertThat(one.core.lastIndex()).isEqualTo(5);
@@ -660,10 +661,10 @@ class LostEntriesTest {
 
         @Test
         void whatWasGivenUpIsRememberedOverRestarts() {
-            RestoredState whole = CoreUnderTest.restored(3, 3, 0, 1, 1, 2);
+            RestoredRaftState whole = CoreUnderTest.restored(3, 3, 0, 1, 1, 2);
             CoreUnderTest one = new CoreUnderTest(
                     CoreUnderTest.config(ONE),
-                    new RestoredState(
+                    new RestoredRaftState(
                             new HardState(3, Optional.empty(), new LogEnd(2, 5)),
                             whole.configs(),
                             1,
@@ -675,7 +676,7 @@ class LostEntriesTest {
             one.receive(TWO, vote(4, 4, 2));
             one.settle();
 
-            assertThat(one.lastTo(TWO, VoteResponse.class).refusal()).isEqualTo(Refusal.LOG_BEHIND);
+            assertThat(one.lastTo(TWO, VoteResponse.class).refusal()).isEqualTo(VoteRejection.LOG_BEHIND);
         }
     }
 }

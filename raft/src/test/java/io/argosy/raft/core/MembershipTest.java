@@ -13,30 +13,30 @@ import static io.argosy.raft.core.CoreUnderTest.restored;
 import static io.argosy.raft.core.CoreUnderTest.vote;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.raft.Entry;
+import io.argosy.raft.ChangeRejection.Reason;
 import io.argosy.raft.EntryType;
-import io.argosy.raft.Forbidden.Reason;
-import io.argosy.raft.Member;
+import io.argosy.raft.LogEntry;
 import io.argosy.raft.Membership;
 import io.argosy.raft.MembershipChange;
 import io.argosy.raft.MembershipChange.AddLearner;
-import io.argosy.raft.MembershipChange.Prioritise;
 import io.argosy.raft.MembershipChange.Promote;
 import io.argosy.raft.MembershipChange.Remove;
+import io.argosy.raft.MembershipChange.SetPriority;
+import io.argosy.raft.RaftMember;
+import io.argosy.raft.RaftRole;
 import io.argosy.raft.RaftStatus.PeerStatus;
 import io.argosy.raft.ReplicaId;
-import io.argosy.raft.Role;
-import io.argosy.raft.core.Message.AppendRequest;
-import io.argosy.raft.core.Message.AppendResponse;
-import io.argosy.raft.core.Message.Heartbeat;
-import io.argosy.raft.core.Message.HeartbeatResponse;
-import io.argosy.raft.core.Message.Refusal;
-import io.argosy.raft.core.Message.TimeoutNow;
-import io.argosy.raft.core.Message.VoteRequest;
-import io.argosy.raft.core.Message.VoteResponse;
-import io.argosy.raft.core.RaftCore.Proposed;
-import io.argosy.raft.core.RestoredState.ConfigAt;
-import io.argosy.raft.core.RestoredState.TermStart;
+import io.argosy.raft.core.RaftCore.ProposalDecision;
+import io.argosy.raft.core.RaftMessage.AppendRequest;
+import io.argosy.raft.core.RaftMessage.AppendResponse;
+import io.argosy.raft.core.RaftMessage.Heartbeat;
+import io.argosy.raft.core.RaftMessage.HeartbeatResponse;
+import io.argosy.raft.core.RaftMessage.TimeoutNow;
+import io.argosy.raft.core.RaftMessage.VoteRejection;
+import io.argosy.raft.core.RaftMessage.VoteRequest;
+import io.argosy.raft.core.RaftMessage.VoteResponse;
+import io.argosy.raft.core.RestoredRaftState.IndexedMembership;
+import io.argosy.raft.core.RestoredRaftState.TermStart;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -52,7 +52,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 class MembershipTest {
 
     private static final ReplicaId FOUR = new ReplicaId(4);
-    private static final Member FOURTH = new Member(FOUR, new UUID(7, 4), "host:4", "", Member.PRIORITY_DEFAULT);
+    private static final RaftMember FOURTH =
+            new RaftMember(FOUR, new UUID(7, 4), "host:4", "", RaftMember.PRIORITY_DEFAULT);
 
     /** Leader of three with replica 4 as a learner that has everything; nothing is under way. */
     private static CoreUnderTest leaderWithLearner() {
@@ -73,31 +74,31 @@ class MembershipTest {
     }
 
     private static long change(CoreUnderTest one, MembershipChange change) {
-        Decision decision = one.core.changeMembership(change, one.now());
-        assertThat(decision).isInstanceOf(Decision.Appended.class);
-        return ((Decision.Appended) decision).index();
+        ChangeDecision decision = one.core.changeMembership(change, one.now());
+        assertThat(decision).isInstanceOf(ChangeDecision.Appended.class);
+        return ((ChangeDecision.Appended) decision).index();
     }
 
     private static Reason refusal(CoreUnderTest one, MembershipChange change) {
         long last = one.core.lastIndex();
-        Decision decision = one.core.changeMembership(change, one.now());
-        assertThat(decision).isInstanceOf(Decision.Refused.class);
+        ChangeDecision decision = one.core.changeMembership(change, one.now());
+        assertThat(decision).isInstanceOf(ChangeDecision.Rejected.class);
         assertThat(one.core.lastIndex()).isEqualTo(last);
-        return ((Decision.Refused) decision).why().reason();
+        return ((ChangeDecision.Rejected) decision).why().reason();
     }
 
-    private static Decision judged(CoreUnderTest one, MembershipChange change) {
-        return one.core.judge(change, one.now());
+    private static ChangeDecision judged(CoreUnderTest one, MembershipChange change) {
+        return one.core.validate(change, one.now());
     }
 
     private static Reason judgedRefusal(CoreUnderTest one, MembershipChange change) {
-        Decision decision = judged(one, change);
-        assertThat(decision).isInstanceOf(Decision.Refused.class);
-        return ((Decision.Refused) decision).why().reason();
+        ChangeDecision decision = judged(one, change);
+        assertThat(decision).isInstanceOf(ChangeDecision.Rejected.class);
+        return ((ChangeDecision.Rejected) decision).why().reason();
     }
 
-    private static Entry configEntry(long index, long term, Membership membership) {
-        return Entry.of(index, term, EntryType.CONFIG, membership.encode());
+    private static LogEntry configEntry(long index, long term, Membership membership) {
+        return LogEntry.of(index, term, EntryType.CONFIG, membership.encode());
     }
 
     private static Membership inForce(CoreUnderTest one) {
@@ -106,7 +107,7 @@ class MembershipTest {
 
     /** From now on bodies from entry 1 on are needed. */
     private static void allComplete(CoreUnderTest one) {
-        one.core.holds(1, 1);
+        one.core.setLogRange(1, 1);
         List.of(TWO, THREE, FOUR).forEach(peer -> completeFrom(one, peer, 1));
     }
 
@@ -179,12 +180,12 @@ class MembershipTest {
         @Tag("R50")
         void truncationUndoesAMembership() {
             Membership four = group(3).withLearner(FOURTH);
-            RestoredState three = restored(3, 2, 0, 2, 2);
+            RestoredRaftState three = restored(3, 2, 0, 2, 2);
             CoreUnderTest one = new CoreUnderTest(
                     config(ONE),
-                    new RestoredState(
+                    new RestoredRaftState(
                             three.hardState(),
-                            List.of(new ConfigAt(1, group(3)), new ConfigAt(3, four)),
+                            List.of(new IndexedMembership(1, group(3)), new IndexedMembership(3, four)),
                             1,
                             3,
                             three.terms(),
@@ -195,14 +196,14 @@ class MembershipTest {
             one.receive(TWO, append(3, 2, 2, 0, entries(3, 3)));
 
             assertThat(inForce(one)).isEqualTo(group(3));
-            assertThat(one.take().membership()).contains(new ConfigAt(1, group(3)));
+            assertThat(one.take().membership()).contains(new IndexedMembership(1, group(3)));
         }
 
         /** R50: of several memberships that are cut at once the last one before the cut is in force. */
         @Test
         void truncationOfTwoMembershipsGoesBackBehindBoth() {
             Membership four = group(3).withLearner(FOURTH);
-            Membership five = four.withLearner(new Member(new ReplicaId(5), new UUID(7, 5)));
+            Membership five = four.withLearner(new RaftMember(new ReplicaId(5), new UUID(7, 5)));
             CoreUnderTest one = CoreUnderTest.of(ONE, 3, 1, 0, 1);
             one.receive(TWO, append(1, 2, 1, 0, List.of(configEntry(3, 1, four), configEntry(4, 1, five))));
             one.settle();
@@ -221,7 +222,7 @@ class MembershipTest {
             one.settle();
             everybodyHasEverything(one);
 
-            assertThat(refusal(one, new AddLearner(new Member(FOUR, new UUID(9, 9)))))
+            assertThat(refusal(one, new AddLearner(new RaftMember(FOUR, new UUID(9, 9)))))
                     .isEqualTo(Reason.ID_RETIRED);
             assertThat(refusal(one, new AddLearner(FOURTH))).isEqualTo(Reason.ID_RETIRED);
         }
@@ -232,9 +233,9 @@ class MembershipTest {
         void idOrStoreOfAMemberIsNotGivenToAnother() {
             CoreUnderTest one = leaderWithLearner();
 
-            assertThat(refusal(one, new AddLearner(new Member(TWO, new UUID(9, 9)))))
+            assertThat(refusal(one, new AddLearner(new RaftMember(TWO, new UUID(9, 9)))))
                     .isEqualTo(Reason.ID_TAKEN);
-            assertThat(refusal(one, new AddLearner(new Member(new ReplicaId(5), new UUID(7, 2)))))
+            assertThat(refusal(one, new AddLearner(new RaftMember(new ReplicaId(5), new UUID(7, 2)))))
                     .isEqualTo(Reason.STORE_TAKEN);
         }
 
@@ -245,7 +246,7 @@ class MembershipTest {
 
             assertThat(refusal(one, new Promote(nobody))).isEqualTo(Reason.UNKNOWN_REPLICA);
             assertThat(refusal(one, new Remove(nobody))).isEqualTo(Reason.UNKNOWN_REPLICA);
-            assertThat(refusal(one, new Prioritise(nobody, 200))).isEqualTo(Reason.UNKNOWN_REPLICA);
+            assertThat(refusal(one, new SetPriority(nobody, 200))).isEqualTo(Reason.UNKNOWN_REPLICA);
             assertThat(refusal(one, new Promote(TWO))).isEqualTo(Reason.ALREADY_VOTER);
         }
 
@@ -254,13 +255,13 @@ class MembershipTest {
             CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 4).following(4);
 
             assertThat(one.core.changeMembership(new AddLearner(FOURTH), one.now()))
-                    .isEqualTo(new Decision.NotLeader(Optional.of(TWO)));
+                    .isEqualTo(new ChangeDecision.NotLeader(Optional.of(TWO)));
         }
 
         @Test
         void lastVoterStays() {
             CoreUnderTest one = CoreUnderTest.of(ONE, 1, 0, 0);
-            one.tickUntil(Role.CANDIDATE, 700);
+            one.tickUntil(RaftRole.CANDIDATE, 700);
             one.settle();
 
             assertThat(refusal(one, new Remove(ONE))).isEqualTo(Reason.LAST_VOTER);
@@ -292,7 +293,7 @@ class MembershipTest {
         /** A voter that is sent a snapshot will lack the entries below it, whatever it holds now. */
         @Test
         void nobodyIsRemovedWhileAnotherVoterIsSentASnapshot() {
-            RestoredState trimmed = new RestoredState(
+            RestoredRaftState trimmed = new RestoredRaftState(
                     new HardState(4, Optional.empty()),
                     restored(3, 4, 0).configs(),
                     5,
@@ -307,7 +308,7 @@ class MembershipTest {
             one.settle();
             one.reject(TWO, 12, 8, 0, 2);
             one.accept(THREE, 13, one.core.lastIndex());
-            one.core.holds(5, 5);
+            one.core.setLogRange(5, 5);
             completeFrom(one, TWO, 1);
             completeFrom(one, THREE, 5);
 
@@ -319,7 +320,7 @@ class MembershipTest {
         void hollowLeaderRemovesNobodyElse() {
             CoreUnderTest one = leaderWithLearner();
             allComplete(one);
-            one.core.holds(2, 1);
+            one.core.setLogRange(2, 1);
 
             assertThat(refusal(one, new Remove(TWO))).isEqualTo(Reason.HOLLOW);
 
@@ -335,8 +336,8 @@ class MembershipTest {
             long term = one.core.term();
             Membership before = inForce(one);
 
-            assertThat(judged(one, new Remove(ONE))).isEqualTo(new Decision.Allowed(before.without(ONE)));
-            assertThat(judged(one, new Remove(TWO))).isEqualTo(new Decision.Allowed(before.without(TWO)));
+            assertThat(judged(one, new Remove(ONE))).isEqualTo(new ChangeDecision.Allowed(before.without(ONE)));
+            assertThat(judged(one, new Remove(TWO))).isEqualTo(new ChangeDecision.Allowed(before.without(TWO)));
             completeFrom(one, THREE, 2);
             assertThat(judgedRefusal(one, new Remove(ONE))).isEqualTo(Reason.HOLLOW);
             assertThat(judgedRefusal(one, new Remove(TWO))).isEqualTo(Reason.HOLLOW);
@@ -345,8 +346,8 @@ class MembershipTest {
 
             assertThat(one.core.lastIndex()).isEqualTo(last);
             assertThat(one.core.term()).isEqualTo(term);
-            assertThat(one.core.role()).isEqualTo(Role.LEADER);
-            assertThat(one.core.handingOverTo()).isEmpty();
+            assertThat(one.core.role()).isEqualTo(RaftRole.LEADER);
+            assertThat(one.core.transferTarget()).isEmpty();
             assertThat(inForce(one)).isEqualTo(before);
         }
 
@@ -354,7 +355,7 @@ class MembershipTest {
         @Test
         void removalOfTheLeaderIsJudgedAsByAnother() {
             CoreUnderTest one = CoreUnderTest.establishedLeader();
-            one.core.holds(1, 1);
+            one.core.setLogRange(1, 1);
             completeFrom(one, TWO, 1);
             assertThat(judgedRefusal(one, new Remove(ONE))).isEqualTo(Reason.NOT_HEARD_YET);
             completeFrom(one, THREE, 1);
@@ -363,7 +364,7 @@ class MembershipTest {
 
             assertThat(judgedRefusal(one, new Remove(ONE))).isEqualTo(Reason.QUORUM_AT_RISK);
             assertThat(judgedRefusal(one, new Remove(TWO))).isEqualTo(Reason.QUORUM_AT_RISK);
-            assertThat(judged(one, new Remove(THREE))).isInstanceOf(Decision.Allowed.class);
+            assertThat(judged(one, new Remove(THREE))).isInstanceOf(ChangeDecision.Allowed.class);
         }
 
         @Test
@@ -372,14 +373,14 @@ class MembershipTest {
             one.receive(TWO, append(1, 1, 0, 1, entries(2, 1)));
             one.settle();
 
-            assertThat(judged(one, new Remove(THREE))).isEqualTo(new Decision.NotLeader(Optional.of(TWO)));
+            assertThat(judged(one, new Remove(THREE))).isEqualTo(new ChangeDecision.NotLeader(Optional.of(TWO)));
         }
 
         /** A new leader doesn't know what the others hold until they have told it. */
         @Test
         void nobodyIsRemovedBeforeTheOthersSaidWhatTheyHold() {
             CoreUnderTest one = CoreUnderTest.establishedLeader();
-            one.core.holds(1, 1);
+            one.core.setLogRange(1, 1);
             completeFrom(one, TWO, 1);
 
             assertThat(refusal(one, new Remove(TWO))).isEqualTo(Reason.NOT_HEARD_YET);
@@ -395,7 +396,7 @@ class MembershipTest {
             allComplete(one);
             completeFrom(one, THREE, 2);
 
-            one.core.holds(1, 2);
+            one.core.setLogRange(1, 2);
 
             change(one, new Remove(TWO));
         }
@@ -406,7 +407,7 @@ class MembershipTest {
                     .withPriority(TWO, 200)
                     .withPromoted(FOUR)
                     .without(ONE)
-                    .withLearner(new Member(new ReplicaId(ReplicaId.MAX), new UUID(7, 5), "a:1", "client=b:2", 0))
+                    .withLearner(new RaftMember(new ReplicaId(ReplicaId.MAX), new UUID(7, 5), "a:1", "client=b:2", 0))
                     .without(new ReplicaId(ReplicaId.MAX));
 
             assertThat(Membership.decode(membership.encode())).isEqualTo(membership);
@@ -442,7 +443,7 @@ class MembershipTest {
                 one.answerHeartbeat(FOUR, 0);
             }
 
-            assertThat(one.core.role()).isEqualTo(Role.FOLLOWER);
+            assertThat(one.core.role()).isEqualTo(RaftRole.FOLLOWER);
         }
 
         /** R44, R51. */
@@ -487,7 +488,7 @@ class MembershipTest {
             four.tickFor(5_000);
             four.settle();
 
-            assertThat(four.core.role()).isEqualTo(Role.FOLLOWER);
+            assertThat(four.core.role()).isEqualTo(RaftRole.FOLLOWER);
             assertThat(four.core.term()).isEqualTo(1);
             assertThat(four.sent).isEmpty();
         }
@@ -512,7 +513,7 @@ class MembershipTest {
             four.receive(TWO, vote(2, 3, 1));
             four.settle();
 
-            assertThat(four.sentTo(TWO)).containsExactly(new VoteResponse(2, true, false, Refusal.NONE));
+            assertThat(four.sentTo(TWO)).containsExactly(new VoteResponse(2, true, false, VoteRejection.NONE));
         }
 
         /** The reverse: a leader and a candidate that joined by an entry which this log lacks. */
@@ -682,12 +683,12 @@ class MembershipTest {
             one.settle();
             one.accept(TWO, 12, index);
             assertThat(one.core.commitIndex()).isLessThan(index);
-            assertThat(one.core.role()).isEqualTo(Role.LEADER);
+            assertThat(one.core.role()).isEqualTo(RaftRole.LEADER);
             one.accept(THREE, 13, index);
             one.settle();
 
             assertThat(one.core.commitIndex()).isEqualTo(index);
-            assertThat(one.core.role()).isEqualTo(Role.FOLLOWER);
+            assertThat(one.core.role()).isEqualTo(RaftRole.FOLLOWER);
             assertThat(one.lastTo(TWO, Heartbeat.class).commitIndex()).isEqualTo(index);
             assertThat(one.sentTo(TWO, TimeoutNow.class)).containsExactly(new TimeoutNow(1));
             assertThat(one.sentTo(THREE, TimeoutNow.class)).isEmpty();
@@ -700,9 +701,9 @@ class MembershipTest {
         @Test
         @Tag("R52")
         void replicaWhoseOwnRemovalIsNotCommittedLeadsWithoutItsOwnVoteToCommitIt() {
-            RestoredState state = new RestoredState(
+            RestoredRaftState state = new RestoredRaftState(
                     new HardState(1, Optional.empty()),
-                    List.of(new ConfigAt(1, group(2)), new ConfigAt(3, group(2).without(ONE))),
+                    List.of(new IndexedMembership(1, group(2)), new IndexedMembership(3, group(2).without(ONE))),
                     1,
                     3,
                     restored(2, 1, 0, 1, 1).terms(),
@@ -711,7 +712,7 @@ class MembershipTest {
             CoreUnderTest one = new CoreUnderTest(config(ONE), state);
             one.core.peerReset(TWO, 12);
 
-            one.tickUntil(Role.PRE_CANDIDATE, 700);
+            one.tickUntil(RaftRole.PRE_CANDIDATE, 700);
             assertThat(one.core.term()).isEqualTo(1);
             one.elect(TWO);
             one.settle();
@@ -720,7 +721,7 @@ class MembershipTest {
             one.settle();
 
             assertThat(one.core.commitIndex()).isEqualTo(4);
-            assertThat(one.core.role()).isEqualTo(Role.FOLLOWER);
+            assertThat(one.core.role()).isEqualTo(RaftRole.FOLLOWER);
             assertThat(one.sentTo(TWO, TimeoutNow.class)).hasSize(1);
         }
 
@@ -729,12 +730,13 @@ class MembershipTest {
         @ValueSource(longs = {0, 1, 2})
         @Tag("R52")
         void replicaThatForgotWhatIsCommittedLeadsToCommitItsOwnRemoval(long applied) {
-            RestoredState state = new RestoredState(
+            RestoredRaftState state = new RestoredRaftState(
                     new HardState(1, Optional.empty()),
                     List.of(
-                            new ConfigAt(1, new Membership(new UUID(1, 1), List.of(new Member(TWO, new UUID(7, 2))))),
-                            new ConfigAt(3, group(2)),
-                            new ConfigAt(5, group(2).without(ONE))),
+                            new IndexedMembership(
+                                    1, new Membership(new UUID(1, 1), List.of(new RaftMember(TWO, new UUID(7, 2))))),
+                            new IndexedMembership(3, group(2)),
+                            new IndexedMembership(5, group(2).without(ONE))),
                     1,
                     5,
                     restored(2, 1, 0, 1, 1, 1, 1).terms(),
@@ -743,14 +745,14 @@ class MembershipTest {
             CoreUnderTest one = new CoreUnderTest(config(ONE), state);
             one.core.peerReset(TWO, 12);
 
-            one.tickUntil(Role.PRE_CANDIDATE, 700);
+            one.tickUntil(RaftRole.PRE_CANDIDATE, 700);
             one.elect(TWO);
             one.settle();
             one.accept(TWO, 12, one.core.lastIndex());
             one.settle();
 
             assertThat(one.core.commitIndex()).isEqualTo(6);
-            assertThat(one.core.role()).isEqualTo(Role.FOLLOWER);
+            assertThat(one.core.role()).isEqualTo(RaftRole.FOLLOWER);
         }
 
         /** The leader could not commit entries that follow its own removal. */
@@ -759,7 +761,7 @@ class MembershipTest {
             CoreUnderTest one = CoreUnderTest.establishedLeader();
             change(one, new Remove(ONE));
 
-            assertThat(one.propose(10)).isInstanceOf(Proposed.NotLeader.class);
+            assertThat(one.propose(10)).isInstanceOf(ProposalDecision.NotLeader.class);
         }
 
         /** R12: it still gets the news of its removal, then nothing; it is no voter any more, so it stays quiet. */
@@ -810,7 +812,7 @@ class MembershipTest {
             assertThat(one.core.term()).isEqualTo(1);
             assertThat(one.sentTo(THREE, VoteResponse.class))
                     .extracting(VoteResponse::refusal)
-                    .containsExactly(Refusal.UNKNOWN_MEMBER, Refusal.UNKNOWN_MEMBER);
+                    .containsExactly(VoteRejection.UNKNOWN_MEMBER, VoteRejection.UNKNOWN_MEMBER);
         }
 
         /** Until the removal is committed it may be undone, and then the group may need this very candidate. */
@@ -836,7 +838,7 @@ class MembershipTest {
             one.settle();
             one.sent.clear();
 
-            one.tickUntil(Role.PRE_CANDIDATE, 700);
+            one.tickUntil(RaftRole.PRE_CANDIDATE, 700);
 
             assertThat(one.sentTo(TWO, VoteRequest.class)).hasSize(1);
             assertThat(one.sentTo(THREE, VoteRequest.class)).hasSize(1);
@@ -848,12 +850,12 @@ class MembershipTest {
     @Test
     @Tag("R49")
     void singleServerBugEndsAtTheNewLeadersFirstChange() {
-        Membership withFive =
-                new Membership(new UUID(1, 1), fourVoters()).withLearner(new Member(new ReplicaId(5), new UUID(7, 5)));
+        Membership withFive = new Membership(new UUID(1, 1), fourVoters())
+                .withLearner(new RaftMember(new ReplicaId(5), new UUID(7, 5)));
         // Leader 1 of term 1 adds 5 in an entry that only it has, and is cut off. 2 is elected by 3 and 4.
-        RestoredState state = new RestoredState(
+        RestoredRaftState state = new RestoredRaftState(
                 new HardState(1, Optional.empty()),
-                List.of(new ConfigAt(1, new Membership(withFive.groupUuid(), fourVoters()))),
+                List.of(new IndexedMembership(1, new Membership(withFive.groupUuid(), fourVoters()))),
                 1,
                 2,
                 restored(3, 1, 0, 1).terms(),
@@ -877,8 +879,8 @@ class MembershipTest {
         change(two, new Remove(ONE));
     }
 
-    private static List<Member> fourVoters() {
-        List<Member> members = new ArrayList<>(group(3).voters());
+    private static List<RaftMember> fourVoters() {
+        List<RaftMember> members = new ArrayList<>(group(3).voters());
         members.add(FOURTH);
         return members;
     }
@@ -888,10 +890,10 @@ class MembershipTest {
     class Transfers {
 
         private Reason refusal(CoreUnderTest one, ReplicaId target) {
-            Decision decision = one.core.transferLeadership(Optional.of(target), one.now());
-            assertThat(decision).isInstanceOf(Decision.Refused.class);
-            assertThat(one.core.handingOverTo()).isEmpty();
-            return ((Decision.Refused) decision).why().reason();
+            ChangeDecision decision = one.core.transferLeadership(Optional.of(target), one.now());
+            assertThat(decision).isInstanceOf(ChangeDecision.Rejected.class);
+            assertThat(one.core.transferTarget()).isEmpty();
+            return ((ChangeDecision.Rejected) decision).why().reason();
         }
 
         @Test
@@ -899,7 +901,7 @@ class MembershipTest {
             CoreUnderTest one = CoreUnderTest.establishedLeader();
 
             assertThat(one.core.transferLeadership(Optional.of(THREE), one.now()))
-                    .isEqualTo(new Decision.HandingOver(THREE));
+                    .isEqualTo(new ChangeDecision.TransferStarted(THREE));
             one.take();
 
             assertThat(one.sentTo(THREE, TimeoutNow.class)).containsExactly(new TimeoutNow(1));
@@ -927,17 +929,17 @@ class MembershipTest {
         void leaderTakesNoProposalsMeanwhileAndGoesOnAfterTheDeadline() {
             CoreUnderTest one = CoreUnderTest.establishedLeader();
             one.core.transferLeadership(Optional.of(TWO), one.now());
-            assertThat(one.propose(10)).isEqualTo(new Proposed.NotLeader(Optional.empty()));
+            assertThat(one.propose(10)).isEqualTo(new ProposalDecision.NotLeader(Optional.empty()));
             one.tickFor(200);
-            assertThat(one.core.handingOverTo()).contains(TWO);
+            assertThat(one.core.transferTarget()).contains(TWO);
 
             one.answerHeartbeat(TWO, 0);
             one.answerHeartbeat(THREE, 0);
             one.tickFor(110);
 
-            assertThat(one.core.handingOverTo()).isEmpty();
-            assertThat(one.core.role()).isEqualTo(Role.LEADER);
-            assertThat(one.propose(10)).isInstanceOf(Proposed.Accepted.class);
+            assertThat(one.core.transferTarget()).isEmpty();
+            assertThat(one.core.role()).isEqualTo(RaftRole.LEADER);
+            assertThat(one.propose(10)).isInstanceOf(ProposalDecision.Accepted.class);
         }
 
         /** The request may be lost. */
@@ -958,8 +960,8 @@ class MembershipTest {
             one.receive(TWO, new VoteRequest(2, one.core.lastIndex(), 1, false, true, false, false));
             one.settle();
 
-            assertThat(one.core.role()).isEqualTo(Role.FOLLOWER);
-            assertThat(one.core.handingOverTo()).isEmpty();
+            assertThat(one.core.role()).isEqualTo(RaftRole.FOLLOWER);
+            assertThat(one.core.transferTarget()).isEmpty();
             assertThat(one.lastTo(TWO, VoteResponse.class).granted()).isTrue();
         }
 
@@ -981,7 +983,7 @@ class MembershipTest {
             assertThat(refusal(one, THREE)).isEqualTo(Reason.UNREACHABLE);
             assertThat(one.core.transferLeadership(Optional.empty(), one.now()))
                     .isInstanceOfSatisfying(
-                            Decision.Refused.class,
+                            ChangeDecision.Rejected.class,
                             refused -> assertThat(refused.why().reason()).isEqualTo(Reason.NO_SUCCESSOR));
         }
 
@@ -1002,7 +1004,7 @@ class MembershipTest {
             one.receive(TWO, new AppendResponse(1, 12, false, last, 0, 0, last - 10_000, false));
 
             assertThat(one.core.transferLeadership(Optional.of(TWO), one.now()))
-                    .isEqualTo(new Decision.HandingOver(TWO));
+                    .isEqualTo(new ChangeDecision.TransferStarted(TWO));
         }
 
         @Test
@@ -1011,9 +1013,9 @@ class MembershipTest {
             one.core.transferLeadership(Optional.of(TWO), one.now());
 
             assertThat(MembershipTest.refusal(one, new AddLearner(FOURTH))).isEqualTo(Reason.TRANSFER_UNDER_WAY);
-            Decision again = one.core.transferLeadership(Optional.of(THREE), one.now());
-            assertThat(again).isInstanceOf(Decision.Refused.class);
-            assertThat(one.core.handingOverTo()).contains(TWO);
+            ChangeDecision again = one.core.transferLeadership(Optional.of(THREE), one.now());
+            assertThat(again).isInstanceOf(ChangeDecision.Rejected.class);
+            assertThat(one.core.transferTarget()).contains(TWO);
         }
 
         @Test
@@ -1024,18 +1026,18 @@ class MembershipTest {
             one.accept(THREE, 13, one.core.lastIndex());
 
             assertThat(one.core.transferLeadership(Optional.empty(), one.now()))
-                    .isEqualTo(new Decision.HandingOver(THREE));
+                    .isEqualTo(new ChangeDecision.TransferStarted(THREE));
         }
 
         @Test
         void withoutATargetPriorityComesFirst() {
             CoreUnderTest one = CoreUnderTest.establishedLeader();
-            change(one, new Prioritise(TWO, 101));
+            change(one, new SetPriority(TWO, 101));
             one.settle();
             one.accept(THREE, 13, one.core.lastIndex());
 
             assertThat(one.core.transferLeadership(Optional.empty(), one.now()))
-                    .isEqualTo(new Decision.HandingOver(TWO));
+                    .isEqualTo(new ChangeDecision.TransferStarted(TWO));
         }
     }
 
@@ -1044,8 +1046,8 @@ class MembershipTest {
     class Hollow {
 
         private static VoteRequest preVoteOf(CoreUnderTest hollow) {
-            hollow.core.holds(2, 1);
-            hollow.tickUntil(Role.PRE_CANDIDATE, 700);
+            hollow.core.setLogRange(2, 1);
+            hollow.tickUntil(RaftRole.PRE_CANDIDATE, 700);
             return hollow.lastTo(THREE, VoteRequest.class);
         }
 
@@ -1053,7 +1055,7 @@ class MembershipTest {
         void completeVoterCampaignsInPlaceOfAHollowOne() {
             CoreUnderTest one = CoreUnderTest.of(ONE, 3, 1, 0, 1);
             CoreUnderTest three = CoreUnderTest.of(THREE, 3, 1, 0, 1);
-            three.core.holds(1, 1);
+            three.core.setLogRange(1, 1);
             VoteRequest request = preVoteOf(one);
 
             three.receive(ONE, request);
@@ -1061,16 +1063,16 @@ class MembershipTest {
 
             assertThat(request.hollow()).isTrue();
             assertThat(three.lastTo(ONE, VoteResponse.class).granted()).isFalse();
-            assertThat(three.core.role()).isEqualTo(Role.PRE_CANDIDATE);
+            assertThat(three.core.role()).isEqualTo(RaftRole.PRE_CANDIDATE);
         }
 
         @Test
         void voterThatIsHollowItselfOrHasLessGrants() {
             VoteRequest request = preVoteOf(CoreUnderTest.of(ONE, 3, 1, 0, 1, 1));
             CoreUnderTest shorter = CoreUnderTest.of(THREE, 3, 1, 0, 1);
-            shorter.core.holds(1, 1);
+            shorter.core.setLogRange(1, 1);
             CoreUnderTest hollow = CoreUnderTest.of(THREE, 3, 1, 0, 1, 1);
-            hollow.core.holds(2, 1);
+            hollow.core.setLogRange(2, 1);
 
             for (CoreUnderTest voter : List.of(shorter, hollow)) {
                 voter.receive(ONE, request);
@@ -1094,7 +1096,7 @@ class MembershipTest {
         @Test
         void hollowLeaderHandsOverToACompleteVoter() {
             CoreUnderTest one = CoreUnderTest.establishedLeader();
-            one.core.holds(2, 1);
+            one.core.setLogRange(2, 1);
 
             tickAndAnswer(one, 1_500, 1);
 
@@ -1108,12 +1110,12 @@ class MembershipTest {
         @Test
         void leadershipGoesToTheHighestPriorityOnceItHasCaughtUp() {
             CoreUnderTest one = CoreUnderTest.establishedLeader();
-            change(one, new Prioritise(THREE, 101));
+            change(one, new SetPriority(THREE, 101));
             one.settle();
             one.accept(TWO, 12, one.core.lastIndex());
             one.core.peerUnreachable(THREE);
             tickAndAnswer(one, 3_000, 1);
-            assertThat(one.core.handingOverTo()).isEmpty();
+            assertThat(one.core.transferTarget()).isEmpty();
 
             one.core.peerReset(THREE, 14);
             one.settle();
@@ -1151,9 +1153,9 @@ class MembershipTest {
             one.sent.clear();
 
             one.tickFor(590);
-            assertThat(one.core.role()).isEqualTo(Role.FOLLOWER);
+            assertThat(one.core.role()).isEqualTo(RaftRole.FOLLOWER);
 
-            one.tickUntil(Role.PRE_CANDIDATE, 400);
+            one.tickUntil(RaftRole.PRE_CANDIDATE, 400);
         }
 
         /** The priority of the silent leader delays no other replica. */
@@ -1162,7 +1164,7 @@ class MembershipTest {
             CoreUnderTest one = follower(group(3).withPriority(TWO, 101));
             one.receive(TWO, new Heartbeat(1, 3, 0, 0));
 
-            one.tickUntil(Role.PRE_CANDIDATE, 600);
+            one.tickUntil(RaftRole.PRE_CANDIDATE, 600);
         }
 
         /** The forget-leader fast path goes by priority, then by id. */
@@ -1174,9 +1176,9 @@ class MembershipTest {
             behind.core.peerLost(TWO, behind.now());
             ahead.core.peerLost(TWO, ahead.now());
 
-            assertThat(behind.core.role()).isEqualTo(Role.FOLLOWER);
-            assertThat(ahead.core.role()).isEqualTo(Role.PRE_CANDIDATE);
-            behind.tickUntil(Role.PRE_CANDIDATE, 60);
+            assertThat(behind.core.role()).isEqualTo(RaftRole.FOLLOWER);
+            assertThat(ahead.core.role()).isEqualTo(RaftRole.PRE_CANDIDATE);
+            behind.tickUntil(RaftRole.PRE_CANDIDATE, 60);
         }
     }
 }

@@ -8,13 +8,13 @@ import static io.argosy.raft.core.CoreUnderTest.entries;
 import static io.argosy.raft.core.CoreUnderTest.vote;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.raft.Role;
-import io.argosy.raft.core.Effects.Persist;
-import io.argosy.raft.core.Message.AppendRequest;
-import io.argosy.raft.core.Message.AppendResponse;
-import io.argosy.raft.core.Message.Heartbeat;
-import io.argosy.raft.core.Message.Refusal;
-import io.argosy.raft.core.Message.VoteResponse;
+import io.argosy.raft.RaftRole;
+import io.argosy.raft.core.RaftMessage.AppendRequest;
+import io.argosy.raft.core.RaftMessage.AppendResponse;
+import io.argosy.raft.core.RaftMessage.Heartbeat;
+import io.argosy.raft.core.RaftMessage.VoteRejection;
+import io.argosy.raft.core.RaftMessage.VoteResponse;
+import io.argosy.raft.core.RaftOutput.PersistRequest;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Tag;
@@ -32,7 +32,7 @@ class OldCopyTest {
         return one;
     }
 
-    private static Refusal refusalOf(CoreUnderTest one, long term, long lastIndex, long lastTerm) {
+    private static VoteRejection refusalOf(CoreUnderTest one, long term, long lastIndex, long lastTerm) {
         one.receive(THREE, vote(term, lastIndex, lastTerm));
         one.settle();
         return one.lastTo(THREE, VoteResponse.class).refusal();
@@ -77,18 +77,18 @@ class OldCopyTest {
     @Test
     void voteGoesToNobodyWhoLacksWhatWasAcknowledged() {
         CoreUnderTest one = toldOfItsLoss();
-        one.tickUntil(Role.PRE_CANDIDATE, 1_000);
+        one.tickUntil(RaftRole.PRE_CANDIDATE, 1_000);
 
-        assertThat(refusalOf(one, 4, 4, 3)).isEqualTo(Refusal.LOG_BEHIND);
-        assertThat(refusalOf(one, 5, 5, 3)).isEqualTo(Refusal.NONE);
+        assertThat(refusalOf(one, 4, 4, 3)).isEqualTo(VoteRejection.LOG_BEHIND);
+        assertThat(refusalOf(one, 5, 5, 3)).isEqualTo(VoteRejection.NONE);
     }
 
     @Test
     void voteOfTheLeadersTermIsTheLeaders() {
         CoreUnderTest one = toldOfItsLoss();
-        one.tickUntil(Role.PRE_CANDIDATE, 1_000);
+        one.tickUntil(RaftRole.PRE_CANDIDATE, 1_000);
 
-        assertThat(refusalOf(one, 3, 9, 3)).isEqualTo(Refusal.ALREADY_VOTED);
+        assertThat(refusalOf(one, 3, 9, 3)).isEqualTo(VoteRejection.ALREADY_VOTED);
     }
 
     @Test
@@ -99,7 +99,7 @@ class OldCopyTest {
         one.take();
 
         assertThat(one.sentTo(TWO, AppendResponse.class)).isEmpty();
-        Persist persist = one.persistOne();
+        PersistRequest persist = one.persistOne();
         assertThat(persist.hardState()).contains(new HardState(3, Optional.of(TWO), new LogEnd(3, 5)));
         assertThat(one.lastTo(TWO, AppendResponse.class).rejected()).isTrue();
     }
@@ -110,10 +110,10 @@ class OldCopyTest {
 
         one.receive(TWO, append(3, 2, 1, 5, entries(3, 3, 3, 3)));
         one.settle();
-        one.tickUntil(Role.PRE_CANDIDATE, 1_000);
-        one.receive(TWO, new VoteResponse(4, true, true, Refusal.NONE));
+        one.tickUntil(RaftRole.PRE_CANDIDATE, 1_000);
+        one.receive(TWO, new VoteResponse(4, true, true, VoteRejection.NONE));
 
-        assertThat(one.core.role()).isEqualTo(Role.CANDIDATE);
+        assertThat(one.core.role()).isEqualTo(RaftRole.CANDIDATE);
     }
 
     @Test
@@ -122,8 +122,8 @@ class OldCopyTest {
 
         one.receive(TWO, append(3, 5, 3, 5, List.of()));
         one.settle();
-        one.tickUntil(Role.PRE_CANDIDATE, 1_000);
+        one.tickUntil(RaftRole.PRE_CANDIDATE, 1_000);
 
-        assertThat(refusalOf(one, 4, 2, 1)).isEqualTo(Refusal.NONE);
+        assertThat(refusalOf(one, 4, 2, 1)).isEqualTo(VoteRejection.NONE);
     }
 }

@@ -16,24 +16,24 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.argosy.raft.EntryType;
-import io.argosy.raft.Member;
 import io.argosy.raft.Membership;
+import io.argosy.raft.RaftMember;
+import io.argosy.raft.RaftRole;
 import io.argosy.raft.ReplicaId;
-import io.argosy.raft.Role;
-import io.argosy.raft.core.Effects.Persist;
-import io.argosy.raft.core.Message.AppendRequest;
-import io.argosy.raft.core.Message.AppendResponse;
-import io.argosy.raft.core.Message.Heartbeat;
-import io.argosy.raft.core.Message.HeartbeatResponse;
-import io.argosy.raft.core.Message.LeaderResigned;
-import io.argosy.raft.core.Message.Refusal;
-import io.argosy.raft.core.Message.SnapshotOffer;
-import io.argosy.raft.core.Message.TimeoutNow;
-import io.argosy.raft.core.Message.VoteRequest;
-import io.argosy.raft.core.Message.VoteResponse;
-import io.argosy.raft.core.RaftCore.Proposed;
-import io.argosy.raft.core.RestoredState.ConfigAt;
-import io.argosy.raft.core.RestoredState.TermStart;
+import io.argosy.raft.core.RaftCore.ProposalDecision;
+import io.argosy.raft.core.RaftMessage.AppendRequest;
+import io.argosy.raft.core.RaftMessage.AppendResponse;
+import io.argosy.raft.core.RaftMessage.Heartbeat;
+import io.argosy.raft.core.RaftMessage.HeartbeatResponse;
+import io.argosy.raft.core.RaftMessage.LeaderResigned;
+import io.argosy.raft.core.RaftMessage.SnapshotOffer;
+import io.argosy.raft.core.RaftMessage.TimeoutNow;
+import io.argosy.raft.core.RaftMessage.VoteRejection;
+import io.argosy.raft.core.RaftMessage.VoteRequest;
+import io.argosy.raft.core.RaftMessage.VoteResponse;
+import io.argosy.raft.core.RaftOutput.PersistRequest;
+import io.argosy.raft.core.RestoredRaftState.IndexedMembership;
+import io.argosy.raft.core.RestoredRaftState.TermStart;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -56,8 +56,8 @@ class RaftPaperTest {
             CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 4);
 
             one.tickFor(290);
-            assertThat(one.core.role()).isEqualTo(Role.FOLLOWER);
-            one.tickUntil(Role.PRE_CANDIDATE, 320);
+            assertThat(one.core.role()).isEqualTo(RaftRole.FOLLOWER);
+            one.tickUntil(RaftRole.PRE_CANDIDATE, 320);
 
             assertThat(one.core.term()).isEqualTo(4);
             assertThat(one.pending).isEmpty();
@@ -69,14 +69,14 @@ class RaftPaperTest {
         @Tag("R1")
         void voteRequestsLeaveOnlyOnceTheOwnVoteIsDurable() {
             CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 4);
-            one.tickUntil(Role.PRE_CANDIDATE, 700);
+            one.tickUntil(RaftRole.PRE_CANDIDATE, 700);
             one.sent.clear();
 
-            one.receive(TWO, new VoteResponse(5, true, true, Refusal.NONE));
-            Effects effects = one.take();
+            one.receive(TWO, new VoteResponse(5, true, true, VoteRejection.NONE));
+            RaftOutput effects = one.take();
 
             assertThat(effects.sendNow()).isEmpty();
-            Persist persist = effects.persist().orElseThrow();
+            PersistRequest persist = effects.persist().orElseThrow();
             assertThat(persist.hardState()).contains(new HardState(5, Optional.of(ONE)));
             assertThat(persist.sendAfterDurable()).hasSize(2);
         }
@@ -86,11 +86,11 @@ class RaftPaperTest {
         void candidateDoesNotLeadBeforeItsOwnVoteIsDurable() {
             CoreUnderTest one = CoreUnderTest.of(ONE, 1, 0, 0);
 
-            one.tickUntil(Role.CANDIDATE, 700);
+            one.tickUntil(RaftRole.CANDIDATE, 700);
             assertThat(one.pending).hasSize(1);
             one.persistOne();
 
-            assertThat(one.core.role()).isEqualTo(Role.LEADER);
+            assertThat(one.core.role()).isEqualTo(RaftRole.LEADER);
         }
 
         /** R1. */
@@ -101,10 +101,10 @@ class RaftPaperTest {
             one.receive(TWO, vote(5, 2, 4));
             one.take();
             assertThat(one.sent).isEmpty();
-            Persist persist = one.persistOne();
+            PersistRequest persist = one.persistOne();
 
             assertThat(persist.hardState()).contains(new HardState(5, Optional.of(TWO)));
-            assertThat(one.sentTo(TWO)).containsExactly(new VoteResponse(5, true, false, Refusal.NONE));
+            assertThat(one.sentTo(TWO)).containsExactly(new VoteResponse(5, true, false, VoteRejection.NONE));
         }
 
         /** R1: docs/internals/raft-rules.md, 7. */
@@ -117,7 +117,7 @@ class RaftPaperTest {
             assertThat(one.sent).isEmpty();
             one.persistOne();
 
-            assertThat(one.sentTo(TWO)).containsExactly(new VoteResponse(9, false, false, Refusal.LOG_BEHIND));
+            assertThat(one.sentTo(TWO)).containsExactly(new VoteResponse(9, false, false, VoteRejection.LOG_BEHIND));
         }
 
         @Test
@@ -129,7 +129,8 @@ class RaftPaperTest {
             one.receive(THREE, vote(5, 9, 4));
             one.settle();
 
-            assertThat(one.sentTo(THREE)).containsExactly(new VoteResponse(5, false, false, Refusal.ALREADY_VOTED));
+            assertThat(one.sentTo(THREE))
+                    .containsExactly(new VoteResponse(5, false, false, VoteRejection.ALREADY_VOTED));
         }
 
         /** R6. */
@@ -151,13 +152,13 @@ class RaftPaperTest {
         @Tag("R6")
         void candidateAsksAgainWhoHasNotAnswered() {
             CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 4);
-            one.tickUntil(Role.PRE_CANDIDATE, 700);
-            one.receive(THREE, new VoteResponse(4, false, true, Refusal.LEADER_ALIVE));
+            one.tickUntil(RaftRole.PRE_CANDIDATE, 700);
+            one.receive(THREE, new VoteResponse(4, false, true, VoteRejection.LEADER_ALIVE));
             one.tickFor(50);
             assertThat(one.sentTo(TWO, VoteRequest.class)).hasSize(2).allMatch(VoteRequest::preVote);
             assertThat(one.sentTo(THREE, VoteRequest.class)).hasSize(1);
 
-            one.receive(TWO, new VoteResponse(5, true, true, Refusal.NONE));
+            one.receive(TWO, new VoteResponse(5, true, true, VoteRejection.NONE));
             one.take();
             one.sent.clear();
             one.tickFor(100);
@@ -174,20 +175,20 @@ class RaftPaperTest {
         @Tag("R6")
         void lateAnswerToAnEarlierRoundDoesNotKeepItsVoterFromBeingAskedAgain() {
             CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 4);
-            one.tickUntil(Role.PRE_CANDIDATE, 700);
-            one.receive(THREE, new VoteResponse(5, true, true, Refusal.NONE));
+            one.tickUntil(RaftRole.PRE_CANDIDATE, 700);
+            one.receive(THREE, new VoteResponse(5, true, true, VoteRejection.NONE));
             one.settle();
-            one.tickUntil(Role.PRE_CANDIDATE, 1_500);
+            one.tickUntil(RaftRole.PRE_CANDIDATE, 1_500);
 
             one.sent.clear();
-            one.receive(TWO, new VoteResponse(5, true, true, Refusal.NONE));
+            one.receive(TWO, new VoteResponse(5, true, true, VoteRejection.NONE));
             one.tickFor(50);
             assertThat(one.sentTo(TWO, VoteRequest.class)).contains(preVote(6, 2, 4));
 
-            one.receive(THREE, new VoteResponse(6, true, true, Refusal.NONE));
+            one.receive(THREE, new VoteResponse(6, true, true, VoteRejection.NONE));
             one.settle();
             one.sent.clear();
-            one.receive(TWO, new VoteResponse(5, false, false, Refusal.ALREADY_VOTED));
+            one.receive(TWO, new VoteResponse(5, false, false, VoteRejection.ALREADY_VOTED));
             one.tickFor(50);
             assertThat(one.sentTo(TWO, VoteRequest.class)).contains(vote(6, 2, 4));
         }
@@ -197,13 +198,13 @@ class RaftPaperTest {
         @Tag("R7")
         void higherTermInAnAnswerIsNeverAGrant() {
             CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 4);
-            one.tickUntil(Role.PRE_CANDIDATE, 700);
-            one.receive(TWO, new VoteResponse(5, true, true, Refusal.NONE));
+            one.tickUntil(RaftRole.PRE_CANDIDATE, 700);
+            one.receive(TWO, new VoteResponse(5, true, true, VoteRejection.NONE));
             one.settle();
 
-            one.receive(TWO, new VoteResponse(6, false, false, Refusal.LOG_BEHIND));
+            one.receive(TWO, new VoteResponse(6, false, false, VoteRejection.LOG_BEHIND));
 
-            assertThat(one.core.role()).isEqualTo(Role.FOLLOWER);
+            assertThat(one.core.role()).isEqualTo(RaftRole.FOLLOWER);
             assertThat(one.core.term()).isEqualTo(6);
         }
 
@@ -211,14 +212,14 @@ class RaftPaperTest {
         @Test
         void grantOfAnotherRoundDoesNotCount() {
             CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 4);
-            one.tickUntil(Role.PRE_CANDIDATE, 700);
-            one.receive(TWO, new VoteResponse(5, true, true, Refusal.NONE));
+            one.tickUntil(RaftRole.PRE_CANDIDATE, 700);
+            one.receive(TWO, new VoteResponse(5, true, true, VoteRejection.NONE));
             one.settle();
 
-            one.receive(TWO, new VoteResponse(5, true, true, Refusal.NONE));
-            one.receive(TWO, new VoteResponse(4, true, false, Refusal.NONE));
+            one.receive(TWO, new VoteResponse(5, true, true, VoteRejection.NONE));
+            one.receive(TWO, new VoteResponse(4, true, false, VoteRejection.NONE));
 
-            assertThat(one.core.role()).isEqualTo(Role.CANDIDATE);
+            assertThat(one.core.role()).isEqualTo(RaftRole.CANDIDATE);
         }
 
         /** R8. */
@@ -231,7 +232,7 @@ class RaftPaperTest {
             one.settle();
 
             assertThat(one.core.term()).isEqualTo(9);
-            assertThat(one.sentTo(TWO)).containsExactly(new VoteResponse(9, false, false, Refusal.LOG_BEHIND));
+            assertThat(one.sentTo(TWO)).containsExactly(new VoteResponse(9, false, false, VoteRejection.LOG_BEHIND));
         }
 
         /** Raft paper, section 5.4.1: the later last term wins, then the longer log. */
@@ -260,8 +261,8 @@ class RaftPaperTest {
             assertThat(one.core.term()).isEqualTo(4);
             assertThat(one.sentTo(THREE))
                     .containsExactly(
-                            new VoteResponse(4, false, true, Refusal.LEADER_ALIVE),
-                            new VoteResponse(4, false, false, Refusal.LEADER_ALIVE));
+                            new VoteResponse(4, false, true, VoteRejection.LEADER_ALIVE),
+                            new VoteResponse(4, false, false, VoteRejection.LEADER_ALIVE));
         }
 
         /** R12. */
@@ -272,8 +273,8 @@ class RaftPaperTest {
             one.receive(THREE, vote(50, 99, 49));
             one.settle();
 
-            assertThat(one.core.role()).isEqualTo(Role.LEADER);
-            assertThat(one.lastTo(THREE, VoteResponse.class).refusal()).isEqualTo(Refusal.LEADER_ALIVE);
+            assertThat(one.core.role()).isEqualTo(RaftRole.LEADER);
+            assertThat(one.lastTo(THREE, VoteResponse.class).refusal()).isEqualTo(VoteRejection.LEADER_ALIVE);
         }
 
         /** R13: a candidate whom the leader asked to campaign is not held back by stickiness. */
@@ -294,11 +295,11 @@ class RaftPaperTest {
             CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 4).following(4);
 
             one.receive(THREE, new TimeoutNow(4));
-            assertThat(one.core.role()).isEqualTo(Role.FOLLOWER);
+            assertThat(one.core.role()).isEqualTo(RaftRole.FOLLOWER);
             one.receive(TWO, new TimeoutNow(4));
             one.settle();
 
-            assertThat(one.core.role()).isEqualTo(Role.CANDIDATE);
+            assertThat(one.core.role()).isEqualTo(RaftRole.CANDIDATE);
             assertThat(one.lastTo(THREE, VoteRequest.class))
                     .isEqualTo(new VoteRequest(5, 2, 4, false, true, false, false));
         }
@@ -327,9 +328,9 @@ class RaftPaperTest {
             one.receive(TWO, new HeartbeatResponse(8, 0, 0, 0, 0, false, 1));
             one.settle();
 
-            assertThat(one.core.role()).isEqualTo(Role.FOLLOWER);
+            assertThat(one.core.role()).isEqualTo(RaftRole.FOLLOWER);
             assertThat(one.core.term()).isEqualTo(8);
-            assertThat(one.propose(1)).isEqualTo(new Proposed.NotLeader(Optional.empty()));
+            assertThat(one.propose(1)).isEqualTo(new ProposalDecision.NotLeader(Optional.empty()));
         }
 
         @Test
@@ -337,10 +338,10 @@ class RaftPaperTest {
             CoreUnderTest one = CoreUnderTest.establishedLeader();
 
             one.tickFor(590);
-            assertThat(one.core.role()).isEqualTo(Role.LEADER);
+            assertThat(one.core.role()).isEqualTo(RaftRole.LEADER);
             one.tickFor(20);
 
-            assertThat(one.core.role()).isEqualTo(Role.FOLLOWER);
+            assertThat(one.core.role()).isEqualTo(RaftRole.FOLLOWER);
             assertThat(one.core.leader()).isEmpty();
         }
 
@@ -353,19 +354,19 @@ class RaftPaperTest {
                 one.answerHeartbeat(THREE, 0);
             }
 
-            assertThat(one.core.role()).isEqualTo(Role.LEADER);
+            assertThat(one.core.role()).isEqualTo(RaftRole.LEADER);
         }
 
         @Test
         void candidateFollowsTheLeaderOfItsTerm() {
             CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 4);
-            one.tickUntil(Role.PRE_CANDIDATE, 700);
-            one.receive(TWO, new VoteResponse(5, true, true, Refusal.NONE));
+            one.tickUntil(RaftRole.PRE_CANDIDATE, 700);
+            one.receive(TWO, new VoteResponse(5, true, true, VoteRejection.NONE));
             one.settle();
 
             one.receive(THREE, new Heartbeat(5, 0, 0, 0));
 
-            assertThat(one.core.role()).isEqualTo(Role.FOLLOWER);
+            assertThat(one.core.role()).isEqualTo(RaftRole.FOLLOWER);
             assertThat(one.core.leader()).contains(THREE);
         }
 
@@ -387,10 +388,10 @@ class RaftPaperTest {
 
             one.sleepFor(5_000);
             one.tickFor(10);
-            assertThat(one.core.role()).isEqualTo(Role.FOLLOWER);
+            assertThat(one.core.role()).isEqualTo(RaftRole.FOLLOWER);
             assertThat(one.core.leader()).contains(TWO);
 
-            one.tickUntil(Role.PRE_CANDIDATE, 700);
+            one.tickUntil(RaftRole.PRE_CANDIDATE, 700);
         }
     }
 
@@ -413,10 +414,10 @@ class RaftPaperTest {
             CoreUnderTest three = CoreUnderTest.of(THREE, 3, 4, 0, 4).following(4);
 
             three.core.peerLost(TWO, three.now());
-            assertThat(three.core.role()).isEqualTo(Role.FOLLOWER);
+            assertThat(three.core.role()).isEqualTo(RaftRole.FOLLOWER);
             assertThat(three.core.leader()).isEmpty();
 
-            three.tickUntil(Role.PRE_CANDIDATE, 40);
+            three.tickUntil(RaftRole.PRE_CANDIDATE, 40);
         }
 
         @Test
@@ -425,7 +426,7 @@ class RaftPaperTest {
 
             one.core.peerLost(THREE, one.now());
 
-            assertThat(one.core.role()).isEqualTo(Role.FOLLOWER);
+            assertThat(one.core.role()).isEqualTo(RaftRole.FOLLOWER);
             assertThat(one.core.leader()).contains(TWO);
         }
 
@@ -438,7 +439,7 @@ class RaftPaperTest {
             one.take();
             three.receive(ONE, one.lastTo(THREE, VoteRequest.class));
             three.take();
-            assertThat(three.lastTo(ONE, VoteResponse.class).refusal()).isEqualTo(Refusal.LEADER_ALIVE);
+            assertThat(three.lastTo(ONE, VoteResponse.class).refusal()).isEqualTo(VoteRejection.LEADER_ALIVE);
             one.receive(THREE, three.lastTo(ONE, VoteResponse.class));
             three.core.peerLost(TWO, three.now());
             one.sent.clear();
@@ -447,7 +448,7 @@ class RaftPaperTest {
             three.take();
             one.receive(THREE, three.lastTo(ONE, VoteResponse.class));
 
-            assertThat(one.core.role()).isEqualTo(Role.CANDIDATE);
+            assertThat(one.core.role()).isEqualTo(RaftRole.CANDIDATE);
         }
 
         @Test
@@ -458,7 +459,7 @@ class RaftPaperTest {
             three.receive(ONE, new VoteRequest(5, 9, 4, true, false, true, false));
             three.settle();
 
-            assertThat(three.lastTo(ONE, VoteResponse.class).refusal()).isEqualTo(Refusal.LEADER_ALIVE);
+            assertThat(three.lastTo(ONE, VoteResponse.class).refusal()).isEqualTo(VoteRejection.LEADER_ALIVE);
         }
 
         @Test
@@ -469,7 +470,7 @@ class RaftPaperTest {
             three.receive(ONE, new VoteRequest(5, 2, 4, true, false, true, false));
             three.take();
 
-            assertThat(three.lastTo(ONE, VoteResponse.class).refusal()).isEqualTo(Refusal.LOG_BEHIND);
+            assertThat(three.lastTo(ONE, VoteResponse.class).refusal()).isEqualTo(VoteRejection.LOG_BEHIND);
             assertThat(three.lastTo(ONE, VoteRequest.class).preVote()).isTrue();
         }
 
@@ -478,7 +479,7 @@ class RaftPaperTest {
             CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 4).following(4);
             CoreUnderTest three = CoreUnderTest.of(THREE, 3, 4, 0, 4).following(4);
             three.core.peerLost(TWO, three.now());
-            three.tickUntil(Role.PRE_CANDIDATE, 40);
+            three.tickUntil(RaftRole.PRE_CANDIDATE, 40);
             three.take();
             one.core.peerLost(TWO, one.now());
             one.take();
@@ -492,9 +493,9 @@ class RaftPaperTest {
             three.receive(ONE, one.lastTo(THREE, VoteResponse.class));
             one.receive(THREE, three.lastTo(ONE, VoteResponse.class));
 
-            assertThat(three.core.role()).isEqualTo(Role.FOLLOWER);
+            assertThat(three.core.role()).isEqualTo(RaftRole.FOLLOWER);
             assertThat(three.core.term()).isEqualTo(4);
-            assertThat(one.core.role()).isEqualTo(Role.CANDIDATE);
+            assertThat(one.core.role()).isEqualTo(RaftRole.CANDIDATE);
         }
 
         @Test
@@ -506,7 +507,7 @@ class RaftPaperTest {
             one.receive(TWO, new LeaderResigned(4));
             one.take();
 
-            assertThat(one.core.role()).isEqualTo(Role.PRE_CANDIDATE);
+            assertThat(one.core.role()).isEqualTo(RaftRole.PRE_CANDIDATE);
         }
 
         @Test
@@ -517,9 +518,9 @@ class RaftPaperTest {
             one.take();
 
             assertThat(one.lastTo(TWO, LeaderResigned.class)).isEqualTo(new LeaderResigned(1));
-            assertThat(one.core.role()).isEqualTo(Role.FOLLOWER);
+            assertThat(one.core.role()).isEqualTo(RaftRole.FOLLOWER);
             one.tickFor(850);
-            assertThat(one.core.role()).isEqualTo(Role.FOLLOWER);
+            assertThat(one.core.role()).isEqualTo(RaftRole.FOLLOWER);
         }
     }
 
@@ -548,7 +549,7 @@ class RaftPaperTest {
             CoreUnderTest one = CoreUnderTest.establishedLeader();
 
             one.propose(10);
-            Effects effects = one.take();
+            RaftOutput effects = one.take();
 
             assertThat(effects.persist().orElseThrow().entries()).hasSize(1);
             assertThat(one.lastTo(TWO, AppendRequest.class).entries()).hasSize(1);
@@ -559,9 +560,9 @@ class RaftPaperTest {
             CoreUnderTest one = CoreUnderTest.establishedLeader();
 
             for (int i = 0; i < 100; i++) {
-                assertThat(one.propose(10)).isEqualTo(new Proposed.Accepted(3 + i, 1));
+                assertThat(one.propose(10)).isEqualTo(new ProposalDecision.Accepted(3 + i, 1));
             }
-            Effects effects = one.take();
+            RaftOutput effects = one.take();
 
             assertThat(effects.persist().orElseThrow().entries()).hasSize(100);
             assertThat(one.sentTo(TWO, AppendRequest.class)).hasSize(1);
@@ -584,7 +585,7 @@ class RaftPaperTest {
 
         @Test
         void leaderSendsNoMoreThanTheWindowAndGoesOnWithTheAnswer() {
-            CoreConfig small = new CoreConfig(
+            RaftCoreConfig small = new RaftCoreConfig(
                     ONE, new UUID(7, 1), 50 * MILLI, 300 * MILLI, 600 * MILLI, 100, 200, 1 << 20, 1 << 20);
             CoreUnderTest one = new CoreUnderTest(small, restored(3, 0, 0));
             one.core.peerReset(TWO, 12);
@@ -635,17 +636,17 @@ class RaftPaperTest {
 
         @Test
         void proposalsBeyondTheUncommittedBoundAreBusyUntilSomethingCommits() {
-            CoreConfig small = new CoreConfig(
+            RaftCoreConfig small = new RaftCoreConfig(
                     ONE, new UUID(7, 1), 50 * MILLI, 300 * MILLI, 600 * MILLI, 1_000, 10_000, 200, 1 << 20);
             CoreUnderTest one = new CoreUnderTest(small, restored(1, 0, 0));
-            one.tickUntil(Role.CANDIDATE, 700);
+            one.tickUntil(RaftRole.CANDIDATE, 700);
             one.settle();
 
-            assertThat(one.propose(1_000)).as("one always fits").isInstanceOf(Proposed.Accepted.class);
-            assertThat(one.propose(1)).isInstanceOf(Proposed.Busy.class);
+            assertThat(one.propose(1_000)).as("one always fits").isInstanceOf(ProposalDecision.Accepted.class);
+            assertThat(one.propose(1)).isInstanceOf(ProposalDecision.Busy.class);
             one.settle();
 
-            assertThat(one.propose(1)).isInstanceOf(Proposed.Accepted.class);
+            assertThat(one.propose(1)).isInstanceOf(ProposalDecision.Accepted.class);
         }
 
         /** Raft paper, section 5.3: the consistency check. */
@@ -685,7 +686,7 @@ class RaftPaperTest {
         @Test
         void damagedEntryThatIsNotCommittedIsNotAcknowledged() {
             CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 4, 4);
-            one.core.damaged(List.of(new LostRange(3, 3, true, false)));
+            one.core.damaged(List.of(new LostEntryRange(3, 3, true, false)));
 
             one.receive(TWO, append(4, 3, 4, 0, entries(4, 4)));
             one.settle();
@@ -731,7 +732,7 @@ class RaftPaperTest {
             one.receive(TWO, append(4, 2, 4, 0, entries(3, 4)));
             one.receive(TWO, append(4, 1, 0, 0, List.of()));
             one.receive(TWO, append(5, 2, 4, 0, List.of()));
-            Effects effects = one.take();
+            RaftOutput effects = one.take();
 
             assertThat(effects.persist().orElseThrow().truncateFrom()).isEmpty();
             assertThat(one.core.lastIndex()).isEqualTo(5);
@@ -744,7 +745,7 @@ class RaftPaperTest {
             CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 2, 2, 3, 3);
 
             one.receive(TWO, append(5, 2, 2, 0, entries(3, 2, 5)));
-            Persist persist = one.take().persist().orElseThrow();
+            PersistRequest persist = one.take().persist().orElseThrow();
 
             assertThat(persist.hardState()).contains(new HardState(5, Optional.empty()));
             assertThat(persist.truncateFrom()).hasValue(4);
@@ -850,7 +851,7 @@ class RaftPaperTest {
             one.elect(TWO);
             one.reject(TWO, 12, 4, 4, 2);
             one.take();
-            assertThat(one.logReads).containsExactly(new Effects.LogRead(TWO, 12, 3, 1 << 20));
+            assertThat(one.logReads).containsExactly(new RaftOutput.LogRead(TWO, 12, 3, 1 << 20));
             one.sent.clear();
 
             one.core.logRead(TWO, 12, List.of());
@@ -902,10 +903,10 @@ class RaftPaperTest {
 
         @Test
         void committedEntriesBeyondTheTailBoundLeaveMemoryAndUncommittedOnesStay() {
-            CoreConfig small = new CoreConfig(
+            RaftCoreConfig small = new RaftCoreConfig(
                     ONE, new UUID(7, 1), 50 * MILLI, 300 * MILLI, 600 * MILLI, 1_000, 10_000, 1 << 20, 100);
             CoreUnderTest one = new CoreUnderTest(small, restored(1, 0, 0));
-            one.tickUntil(Role.CANDIDATE, 700);
+            one.tickUntil(RaftRole.CANDIDATE, 700);
             one.settle();
 
             for (int i = 0; i < 10; i++) {
@@ -922,7 +923,7 @@ class RaftPaperTest {
         void followerThatNeedsTrimmedEntriesIsParked() {
             CoreUnderTest one = new CoreUnderTest(
                     config(ONE),
-                    new RestoredState(
+                    new RestoredRaftState(
                             new HardState(4, Optional.empty()),
                             restored(3, 4, 0).configs(),
                             5,
@@ -963,7 +964,7 @@ class RaftPaperTest {
         /** Found by simulation: a hollow replica that was restarted could not take over the log that it had fetched. */
         @Test
         void logThatWasOpenedBehindASnapshotCanBeginLowerAgain() {
-            RestoredState behind = new RestoredState(
+            RestoredRaftState behind = new RestoredRaftState(
                     new HardState(3, Optional.empty()),
                     restored(3, 3).configs(),
                     6,
@@ -1010,7 +1011,7 @@ class RaftPaperTest {
         void appendWhosePredecessorWasTrimmedIsAMatch() {
             CoreUnderTest one = new CoreUnderTest(
                     config(ONE),
-                    new RestoredState(
+                    new RestoredRaftState(
                             new HardState(4, Optional.empty()),
                             restored(3, 4, 0).configs(),
                             5,
@@ -1075,7 +1076,7 @@ class RaftPaperTest {
 
         private static void exchange(CoreUnderTest from, CoreUnderTest to) {
             from.settle();
-            for (Effects.LogRead read : List.copyOf(from.logReads)) {
+            for (RaftOutput.LogRead read : List.copyOf(from.logReads)) {
                 from.core.logRead(
                         read.peer(),
                         read.session(),
@@ -1083,10 +1084,10 @@ class RaftPaperTest {
             }
             from.logReads.clear();
             from.settle();
-            List<Effects.Outbound> messages = List.copyOf(from.sent);
+            List<RaftOutput.OutboundMessage> messages = List.copyOf(from.sent);
             from.sent.clear();
             ReplicaId sender = from.self();
-            for (Effects.Outbound outbound : messages) {
+            for (RaftOutput.OutboundMessage outbound : messages) {
                 if (outbound.to().equals(to.self())) {
                     to.receive(sender, outbound.message());
                 }
@@ -1189,7 +1190,7 @@ class RaftPaperTest {
         @Tag("R41")
         void groupOfOneAnswersOnlyAfterItsOwnDisk() {
             CoreUnderTest one = CoreUnderTest.of(ONE, 1, 0, 0);
-            one.tickUntil(Role.CANDIDATE, 700);
+            one.tickUntil(RaftRole.CANDIDATE, 700);
             one.persistOne();
             one.take();
             one.propose(10);
@@ -1223,7 +1224,7 @@ class RaftPaperTest {
             one.answerHeartbeat(TWO, round);
             one.take();
 
-            assertThat(one.readsReady).containsExactly(new Effects.ReadReady(7, 2));
+            assertThat(one.readsReady).containsExactly(new RaftOutput.ReadReady(7, 2));
         }
 
         /** R44: the retry of a request is a round of its own; answers that were under way before don't confirm it. */
@@ -1240,7 +1241,7 @@ class RaftPaperTest {
             one.answerHeartbeat(TWO, first);
             one.take();
 
-            assertThat(one.readsReady).extracting(Effects.ReadReady::context).containsExactly(7L);
+            assertThat(one.readsReady).extracting(RaftOutput.ReadReady::context).containsExactly(7L);
         }
 
         /** R44: one replica's answers don't add up. */
@@ -1283,7 +1284,7 @@ class RaftPaperTest {
             one.answerHeartbeat(THREE, one.lastTo(THREE, Heartbeat.class).readRound());
             one.settle();
 
-            assertThat(one.readsReady).containsExactly(new Effects.ReadReady(7, 2));
+            assertThat(one.readsReady).containsExactly(new RaftOutput.ReadReady(7, 2));
         }
 
         @Test
@@ -1326,11 +1327,11 @@ class RaftPaperTest {
             CoreUnderTest one = CoreUnderTest.establishedLeader();
 
             one.core.diskHealth(299 * MILLI, one.now());
-            assertThat(one.core.role()).isEqualTo(Role.LEADER);
+            assertThat(one.core.role()).isEqualTo(RaftRole.LEADER);
             one.core.diskHealth(301 * MILLI, one.now());
             one.take();
 
-            assertThat(one.core.role()).isEqualTo(Role.FOLLOWER);
+            assertThat(one.core.role()).isEqualTo(RaftRole.FOLLOWER);
             assertThat(one.sentTo(TWO, LeaderResigned.class)).hasSize(1);
         }
 
@@ -1341,10 +1342,10 @@ class RaftPaperTest {
             one.receive(THREE, new HeartbeatResponse(1, 0, 0, 0, 0, true, 1));
 
             one.core.diskHealth(400 * MILLI, one.now());
-            assertThat(one.core.role()).isEqualTo(Role.LEADER);
+            assertThat(one.core.role()).isEqualTo(RaftRole.LEADER);
             one.core.diskHealth(601 * MILLI, one.now());
 
-            assertThat(one.core.role()).isEqualTo(Role.FOLLOWER);
+            assertThat(one.core.role()).isEqualTo(RaftRole.FOLLOWER);
         }
 
         @Test
@@ -1353,10 +1354,10 @@ class RaftPaperTest {
             one.core.diskHealth(400 * MILLI, one.now());
 
             one.tickFor(2_000);
-            assertThat(one.core.role()).isEqualTo(Role.FOLLOWER);
+            assertThat(one.core.role()).isEqualTo(RaftRole.FOLLOWER);
             one.core.diskHealth(0, one.now());
 
-            one.tickUntil(Role.PRE_CANDIDATE, 1_400);
+            one.tickUntil(RaftRole.PRE_CANDIDATE, 1_400);
         }
 
         @Test
@@ -1380,7 +1381,7 @@ class RaftPaperTest {
             one.settle();
             assertThat(one.sentTo(TWO, LeaderResigned.class)).hasSize(1);
             one.tickFor(3_000);
-            assertThat(one.core.role()).isEqualTo(Role.FOLLOWER);
+            assertThat(one.core.role()).isEqualTo(RaftRole.FOLLOWER);
             one.receive(TWO, vote(2, 9, 1));
             one.settle();
 
@@ -1392,8 +1393,8 @@ class RaftPaperTest {
     @Nested
     class Births {
 
-        private static final RestoredState UNBORN =
-                new RestoredState(HardState.INITIAL, List.of(), 1, 0, List.of(), 0, true);
+        private static final RestoredRaftState UNBORN =
+                new RestoredRaftState(HardState.INITIAL, List.of(), 1, 0, List.of(), 0, true);
 
         @Test
         void storeWithoutAGroupIsInert() {
@@ -1413,13 +1414,14 @@ class RaftPaperTest {
         @Test
         @Tag("R36")
         void storeWhoseIdTheMembershipGivesToAnotherIsInert() {
-            RestoredState member = restored(3, 4, 0, 4);
-            List<Member> others = List.of(new Member(ONE, new UUID(7, 99)), new Member(TWO, new UUID(7, 2)));
+            RestoredRaftState member = restored(3, 4, 0, 4);
+            List<RaftMember> others =
+                    List.of(new RaftMember(ONE, new UUID(7, 99)), new RaftMember(TWO, new UUID(7, 2)));
             CoreUnderTest one = new CoreUnderTest(
                     config(ONE),
-                    new RestoredState(
+                    new RestoredRaftState(
                             member.hardState(),
-                            List.of(new ConfigAt(1, new Membership(new UUID(1, 1), others))),
+                            List.of(new IndexedMembership(1, new Membership(new UUID(1, 1), others))),
                             member.firstIndex(),
                             member.lastIndex(),
                             member.terms(),
@@ -1451,11 +1453,11 @@ class RaftPaperTest {
 
         @Test
         void stateMachineAheadOfTheLogIsRefused() {
-            RestoredState member = restored(3, 4, 0, 4);
+            RestoredRaftState member = restored(3, 4, 0, 4);
 
             assertThatThrownBy(() -> new CoreUnderTest(
                             config(ONE),
-                            new RestoredState(member.hardState(), member.configs(), 1, 2, member.terms(), 3, true)))
+                            new RestoredRaftState(member.hardState(), member.configs(), 1, 2, member.terms(), 3, true)))
                     .isInstanceOf(InvariantViolation.class)
                     .hasMessageContaining("applied 3 but the log ends at 2");
         }
@@ -1477,7 +1479,7 @@ class RaftPaperTest {
             long last = Long.MAX_VALUE - 1;
             CoreUnderTest one = new CoreUnderTest(
                     config(ONE),
-                    new RestoredState(
+                    new RestoredRaftState(
                             new HardState(4, Optional.empty()),
                             restored(1, 4, 0).configs(),
                             last,
@@ -1485,7 +1487,7 @@ class RaftPaperTest {
                             List.of(new TermStart(last - 1, 4)),
                             last,
                             true));
-            one.tickUntil(Role.CANDIDATE, 700);
+            one.tickUntil(RaftRole.CANDIDATE, 700);
             one.settle();
             assertThat(one.core.lastIndex()).isEqualTo(Long.MAX_VALUE);
 

@@ -4,7 +4,7 @@ import static io.argosy.raft.node.Replicas.id;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.argosy.raft.OperatorResult;
+import io.argosy.raft.RaftAdminResult;
 import io.argosy.raft.RaftConfig;
 import io.argosy.raft.core.LogEnd;
 import io.argosy.raft.storage.FaultyDisk;
@@ -45,34 +45,34 @@ class AsyncGroupTest {
         return Objects.requireNonNull(disks.get(replica));
     }
 
-    private static RaftConfig.Storage storage(RaftConfig.Flush flush) {
-        return new RaftConfig.Storage(flush, 1 << 20, 1L << 30, RaftConfig.Scrub.NEVER);
+    private static RaftConfig.StorageConfig storage(RaftConfig.FlushMode flush) {
+        return new RaftConfig.StorageConfig(flush, 1 << 20, 1L << 30, RaftConfig.ScrubConfig.NEVER);
     }
 
     private long commit(String command) {
         return replicas.commit(command).index();
     }
 
-    private void change(RaftConfig.Flush flush) {
-        OperatorResult result =
+    private void change(RaftConfig.FlushMode flush) {
+        RaftAdminResult result =
                 replicas.node(replicas.leader()).operations().changeFlush(flush).join();
-        assertThat(result).isInstanceOf(OperatorResult.Done.class);
+        assertThat(result).isInstanceOf(RaftAdminResult.Done.class);
     }
 
     private LocalStore afterLossOfPower(int replica) throws IOException {
         FaultyDisk left = disk(replica).crash();
         return LocalStore.openStepped(
-                left, replicas.folderOf(id(replica)), storage(RaftConfig.Flush.FSYNC), UUID::randomUUID);
+                left, replicas.folderOf(id(replica)), storage(RaftConfig.FlushMode.FSYNC), UUID::randomUUID);
     }
 
     @Test
     void entryThatEndsAsynchronousFlushesIsSyncedItself() throws Exception {
-        replicas.storage(storage(RaftConfig.Flush.FSYNC)).born();
+        replicas.storage(storage(RaftConfig.FlushMode.FSYNC)).born();
         // A leader rejects changes until it has committed an entry of its own term.
         commit("first");
-        change(RaftConfig.Flush.ASYNC);
+        change(RaftConfig.FlushMode.ASYNC);
         commit("in memory");
-        change(RaftConfig.Flush.FSYNC);
+        change(RaftConfig.FlushMode.FSYNC);
         long index = commit("on disk");
 
         int whole = 0;
@@ -89,10 +89,10 @@ class AsyncGroupTest {
 
     @Test
     void groupIsBornAsItsConfigurationSaysAndAReplicaObeysTheGroup() throws Exception {
-        replicas.storage(storage(RaftConfig.Flush.ASYNC)).born();
+        replicas.storage(storage(RaftConfig.FlushMode.ASYNC)).born();
         int follower = replicas.follower();
         replicas.stop(follower);
-        replicas.storage(storage(RaftConfig.Flush.FSYNC)).start(follower);
+        replicas.storage(storage(RaftConfig.FlushMode.FSYNC)).start(follower);
         long index = commit("in memory");
 
         await().atMost(Replicas.PATIENCE)
@@ -106,7 +106,7 @@ class AsyncGroupTest {
 
     @Test
     void replicaWhoseMachineLostPowerTakesPartAgainOnceALeaderHasBroughtItUp() throws Exception {
-        replicas.storage(storage(RaftConfig.Flush.ASYNC)).born();
+        replicas.storage(storage(RaftConfig.FlushMode.ASYNC)).born();
         int victim = replicas.follower();
         for (int i = 0; i < 20; i++) {
             commit("before " + i);

@@ -29,9 +29,9 @@ class LastTurnTest {
             Map.of(SELF, ADDRESS),
             ADDRESS,
             Path.of("/group"),
-            RaftConfig.Timing.DEFAULT,
-            RaftConfig.Limits.DEFAULT,
-            RaftConfig.Storage.DEFAULT);
+            RaftConfig.ElectionTiming.DEFAULT,
+            RaftConfig.ReplicationLimits.DEFAULT,
+            RaftConfig.StorageConfig.DEFAULT);
 
     /**
      * R58: a callback may wait for a thread that calls the replica, also a callback which says that the replica has
@@ -40,15 +40,15 @@ class LastTurnTest {
     @Test
     void othersCallTheReplicaWhileItAnswersWhatCameTooLate() throws IOException {
         FaultyDisk disk = new FaultyDisk(new SplittableRandom(1));
-        Replica replica = new Replica(
+        ReplicaEventLoop replica = new ReplicaEventLoop(
                 CONFIG,
                 disk,
                 LocalStore.openStepped(disk, CONFIG.dataFolder(), CONFIG.storage(), UUID::randomUUID),
                 new ListMachine(),
                 new MemoryNetwork().transport(SELF),
-                new Surroundings(
+                new RaftEnvironment(
                         System::nanoTime, new SplittableRandom(1), UUID::randomUUID, Thread::new, (code, cause) -> {}),
-                new Replica.Lanes(() -> {}, () -> {}, () -> {}, () -> {}, Runnable::run));
+                new ReplicaEventLoop.WorkerSignals(() -> {}, () -> {}, () -> {}, () -> {}, Runnable::run));
         replica.begin();
         replica.leave();
         replica.step();
@@ -58,7 +58,7 @@ class LastTurnTest {
                     CompletableFuture.supplyAsync(() -> replica.readIndex().isCompletedExceptionally());
             return other.completeOnTimeout(false, 60, TimeUnit.SECONDS).join();
         });
-        assertThat(replica.step()).isEqualTo(Lane.ENDED);
+        assertThat(replica.step()).isEqualTo(SteppedWorker.ENDED);
 
         assertThat(othersWereHeard).isCompletedWithValue(true);
     }

@@ -1,7 +1,7 @@
 package io.argosy.raft.node;
 
-import io.argosy.raft.Entry;
 import io.argosy.raft.EntryType;
+import io.argosy.raft.LogEntry;
 import io.argosy.raft.StateMachine;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -55,12 +55,12 @@ final class ListMachine implements StateMachine {
 
     /** Those that begin with a byte 1. */
     @Override
-    public boolean makesRoom(ByteBuffer payload) {
+    public boolean freesSpace(ByteBuffer payload) {
         return payload.hasRemaining() && payload.get(payload.position()) == 1;
     }
 
     @Override
-    public boolean hasRoom() {
+    public boolean hasSpace() {
         return !full;
     }
 
@@ -70,13 +70,13 @@ final class ListMachine implements StateMachine {
     }
 
     @Override
-    public synchronized void apply(List<Entry> entries) {
+    public synchronized void apply(List<LogEntry> entries) {
         if (full) {
             refusedRuns.add(entries.get(0).index() + " to "
                     + entries.get(entries.size() - 1).index());
-            throw new NoRoomException("full");
+            throw new NoSpaceException("full");
         }
-        for (Entry entry : entries) {
+        for (LogEntry entry : entries) {
             if (entry.index() != applied + 1) {
                 throw new IllegalStateException("entry " + entry.index() + " after " + applied);
             }

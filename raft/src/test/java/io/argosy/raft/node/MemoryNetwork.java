@@ -2,8 +2,8 @@ package io.argosy.raft.node;
 
 import io.argosy.raft.Membership;
 import io.argosy.raft.ReplicaId;
-import io.argosy.raft.core.Message;
-import io.argosy.raft.transport.Bulk;
+import io.argosy.raft.core.RaftMessage;
+import io.argosy.raft.transport.BulkTransfer;
 import io.argosy.raft.transport.PeerTransport;
 import java.util.HashSet;
 import java.util.Map;
@@ -97,7 +97,7 @@ final class MemoryNetwork {
         }
 
         @Override
-        public void send(ReplicaId to, Message message) {
+        public void send(ReplicaId to, RaftMessage message) {
             MemoryTransport peer = attached.get(to);
             if (peer != null && linked.contains(to)) {
                 peer.listener.ifPresent(l -> l.received(self, message));
@@ -116,14 +116,14 @@ final class MemoryNetwork {
         }
 
         @Override
-        public CompletableFuture<Bulk.Answer> bulk(ReplicaId peer, Bulk.Request request) {
+        public CompletableFuture<BulkTransfer.Response> bulk(ReplicaId peer, BulkTransfer.Request request) {
             return reach(peer)
                     .map(l -> l.bulk(self, request))
                     .orElseGet(() -> CompletableFuture.failedFuture(new IllegalStateException("unreachable")));
         }
 
         @Override
-        public void know(ReplicaId peer, String address) {
+        public void setAddress(ReplicaId peer, String address) {
             // In one process, replicas need no addresses.
         }
 

@@ -4,12 +4,12 @@ import static io.argosy.raft.node.Replicas.id;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.argosy.raft.Forbidden.Reason;
+import io.argosy.raft.ChangeRejection.Reason;
 import io.argosy.raft.Membership;
-import io.argosy.raft.OperatorResult;
 import io.argosy.raft.ProposeResult;
+import io.argosy.raft.RaftAdminResult;
 import io.argosy.raft.RaftConfig;
-import io.argosy.raft.RaftNode.Operations;
+import io.argosy.raft.RaftNode.AdminOperations;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -31,21 +31,22 @@ class OperationsTest {
         return Replicas.overGrpc(folder, 3);
     }
 
-    private static OperatorResult atLeader(
-            Replicas replicas, Function<Operations, CompletableFuture<OperatorResult>> ask) {
+    private static RaftAdminResult atLeader(
+            Replicas replicas, Function<AdminOperations, CompletableFuture<RaftAdminResult>> ask) {
         return ask.apply(replicas.node(replicas.leader()).operations()).join();
     }
 
     /** Refusals that pass by themselves are no failure of the test. */
-    private static void done(Replicas replicas, Function<Operations, CompletableFuture<OperatorResult>> ask) {
+    private static void done(Replicas replicas, Function<AdminOperations, CompletableFuture<RaftAdminResult>> ask) {
         await().atMost(Replicas.PATIENCE)
-                .until(() -> atLeader(replicas, ask), result -> result instanceof OperatorResult.Done);
+                .until(() -> atLeader(replicas, ask), result -> result instanceof RaftAdminResult.Done);
     }
 
-    private static Reason refusal(Replicas replicas, Function<Operations, CompletableFuture<OperatorResult>> ask) {
-        OperatorResult result = atLeader(replicas, ask);
-        assertThat(result).isInstanceOf(OperatorResult.Refused.class);
-        return ((OperatorResult.Refused) result).why().reason();
+    private static Reason refusal(
+            Replicas replicas, Function<AdminOperations, CompletableFuture<RaftAdminResult>> ask) {
+        RaftAdminResult result = atLeader(replicas, ask);
+        assertThat(result).isInstanceOf(RaftAdminResult.Rejected.class);
+        return ((RaftAdminResult.Rejected) result).why().reason();
     }
 
     private static Membership membership(Replicas replicas) {
@@ -89,7 +90,7 @@ class OperationsTest {
             int follower = replicas.follower();
 
             assertThat(replicas.node(follower).operations().promote(id(4)).join())
-                    .isInstanceOf(OperatorResult.NotLeader.class);
+                    .isInstanceOf(RaftAdminResult.NotLeader.class);
             assertThat(refusal(replicas, o -> o.promote(id(4)))).isEqualTo(Reason.UNKNOWN_REPLICA);
             assertThat(refusal(replicas, o -> o.addLearner(id(5), replicas.addressOf(4), "")))
                     .isEqualTo(Reason.WRONG_STORE);
@@ -147,7 +148,7 @@ class OperationsTest {
                 for (int i = 0; i < 200; i++) {
                     results.add(Replicas.propose(replicas.node(leader), "r" + round + "-" + i));
                 }
-                CompletableFuture<OperatorResult> transfer =
+                CompletableFuture<RaftAdminResult> transfer =
                         replicas.node(leader).operations().transferLeadership(Optional.of(id(follower)));
                 for (int i = 0; i < 200; i++) {
                     results.add(Replicas.propose(replicas.node(leader), "s" + round + "-" + i));
@@ -187,7 +188,8 @@ class OperationsTest {
     /** D2: what it lacks, the others may have alone. */
     @Test
     void whileAReplicaLacksMessagesNobodyElseIsRemovedAndItDoesNotLead() throws IOException {
-        try (Replicas replicas = three().storage(new RaftConfig.Storage(RaftConfig.Flush.FSYNC, 64 << 10, 1L << 30))
+        try (Replicas replicas = three().storage(
+                        new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 64 << 10, 1L << 30))
                 .born()) {
             replicas.commit("first");
             int leader = replicas.leader();
@@ -237,9 +239,9 @@ class OperationsTest {
             founders.sort((a, b) -> Boolean.compare(a == leader, b == leader));
             for (int founder : founders) {
                 await().atMost(Replicas.PATIENCE).until(() -> {
-                    OperatorResult result = atLeader(replicas, o -> o.remove(id(founder)));
-                    return result instanceof OperatorResult.Done
-                            || (result instanceof OperatorResult.Refused refused
+                    RaftAdminResult result = atLeader(replicas, o -> o.remove(id(founder)));
+                    return result instanceof RaftAdminResult.Done
+                            || (result instanceof RaftAdminResult.Rejected refused
                                     && refused.why().reason() == Reason.UNKNOWN_REPLICA);
                 });
             }

@@ -2,7 +2,7 @@ package io.argosy.raft.node;
 
 import static org.awaitility.Awaitility.await;
 
-import io.argosy.raft.Entry;
+import io.argosy.raft.LogEntry;
 import io.argosy.raft.ProposeResult;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -31,8 +31,8 @@ final class RaftBench {
         Path folder = Files.createTempDirectory(base, "raft-bench");
         try (Replicas replicas = Replicas.overGrpc(folder, 3)
                 .machines(NoMachine::new)
-                .storage(io.argosy.raft.RaftConfig.Storage.DEFAULT)
-                .limits(io.argosy.raft.RaftConfig.Limits.DEFAULT)
+                .storage(io.argosy.raft.RaftConfig.StorageConfig.DEFAULT)
+                .limits(io.argosy.raft.RaftConfig.ReplicationLimits.DEFAULT)
                 .born()) {
             latency(replicas, 1024);
             throughput(replicas, 1024, 4096);
@@ -51,7 +51,7 @@ final class RaftBench {
     private static void throughput(Replicas replicas, int payloadBytes, int inFlight) throws InterruptedException {
         RaftServer leader = leader(replicas);
         ByteBuffer payload = ByteBuffer.allocate(payloadBytes);
-        int crc = Entry.crcOf(payload);
+        int crc = LogEntry.crcOf(payload);
         Semaphore window = new Semaphore(inFlight);
         AtomicLong committed = new AtomicLong();
         AtomicLong refused = new AtomicLong();
@@ -161,6 +161,6 @@ final class RaftBench {
         }
 
         @Override
-        public void apply(java.util.List<Entry> entries) {}
+        public void apply(java.util.List<LogEntry> entries) {}
     }
 }

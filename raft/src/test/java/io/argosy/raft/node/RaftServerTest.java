@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.argosy.raft.Entry;
 import io.argosy.raft.EntryType;
+import io.argosy.raft.LogEntry;
 import io.argosy.raft.ProposeResult;
 import io.argosy.raft.RaftConfig;
 import io.argosy.raft.RaftNode;
@@ -113,7 +113,7 @@ class RaftServerTest {
     @Test
     void aFollowerThatMissedMoreThanMemoryHoldsCatchesUpFromDisk() throws IOException {
         try (Replicas replicas = three().limits(
-                        new RaftConfig.Limits(64 << 10, 256 << 10, 64 << 20, 256 << 10, 1, 100 << 20))
+                        new RaftConfig.ReplicationLimits(64 << 10, 256 << 10, 64 << 20, 256 << 10, 1, 100 << 20))
                 .born()) {
             int away = replicas.follower();
             replicas.stop(away);
@@ -200,7 +200,7 @@ class RaftServerTest {
             index = replicas.commit("payload").index();
             RaftNode.LogReader log = replicas.node(replicas.leader()).log();
 
-            assertThat(log.cached(index)).map(Entry::index).contains(index);
+            assertThat(log.cached(index)).map(LogEntry::index).contains(index);
             assertThat(log.cached(index + 1)).isEmpty();
             assertThat(log.read(index, 1).join()).hasSize(1);
             assertThatThrownBy(() -> log.read(index + 100, 1).join())
@@ -210,7 +210,7 @@ class RaftServerTest {
             RaftServer node = replicas.node(replicas.leader());
             await().atMost(Replicas.PATIENCE).until(() -> node.status().appliedIndex() > index);
 
-            List<Entry> read = node.log().read(index, 1 << 20).join();
+            List<LogEntry> read = node.log().read(index, 1 << 20).join();
 
             assertThat(read.get(0).index()).isEqualTo(index);
             assertThat(read.get(0).payload())
@@ -310,7 +310,7 @@ class RaftServerTest {
             CompletableFuture<ProposeResult> result = Replicas.propose(replicas.node(1), "bad");
 
             await().atMost(Replicas.PATIENCE).until(() -> replicas.exitCodes.get(Replicas.id(1)) != null);
-            assertThat(replicas.exitCodes).containsEntry(Replicas.id(1), FailureHook.DISK_FAILED);
+            assertThat(replicas.exitCodes).containsEntry(Replicas.id(1), FatalErrorHandler.DISK_FAILED);
             assertThat(replicas.node(1).status().failure()).isPresent();
             replicas.stop(1);
             assertThat(result.join()).isInstanceOf(ProposeResult.Indeterminate.class);
@@ -324,7 +324,7 @@ class RaftServerTest {
             CompletableFuture<ProposeResult> result = Replicas.propose(replicas.node(1), "poison");
 
             await().atMost(Replicas.PATIENCE).until(() -> replicas.exitCodes.get(Replicas.id(1)) != null);
-            assertThat(replicas.exitCodes).containsEntry(Replicas.id(1), FailureHook.BROKEN);
+            assertThat(replicas.exitCodes).containsEntry(Replicas.id(1), FatalErrorHandler.BROKEN);
             assertThat(result).isNotDone();
             String failure = replicas.node(1).status().failure().orElseThrow();
             Path evidence = Path.of(failure.substring(failure.indexOf("evidence: ") + "evidence: ".length()));
@@ -346,7 +346,8 @@ class RaftServerTest {
 
     @Test
     void aLogAtItsLimitMakesProposalsBusyAndReadsGoOn() throws IOException {
-        try (Replicas replicas = three().storage(new RaftConfig.Storage(RaftConfig.Flush.FSYNC, 4 << 20, 6 << 20))
+        try (Replicas replicas = three().storage(
+                        new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 4 << 20, 6 << 20))
                 .born()) {
             RaftServer leader = replicas.node(replicas.leader());
             ProposeResult result;
@@ -370,7 +371,7 @@ class RaftServerTest {
     @Test
     void whatMakesRoomIsTakenBeyondTheLimitOfTheLogButNotWithoutEnd() throws IOException {
         try (Replicas replicas = Replicas.inMemory(folder, 1, network)
-                .storage(new RaftConfig.Storage(RaftConfig.Flush.FSYNC, 1 << 20, 2 << 20))
+                .storage(new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 1 << 20, 2 << 20))
                 .born()) {
             RaftServer leader = replicas.node(replicas.leader());
             ByteBuffer makesRoom = ByteBuffer.allocate(3 << 20).put(0, (byte) 1);
@@ -393,7 +394,7 @@ class RaftServerTest {
         FaultyDisk disk = new FaultyDisk(new SplittableRandom(1));
         disk.quota(24 << 20);
         try (Replicas replicas = Replicas.inMemory(folder, 1, network)
-                .storage(new RaftConfig.Storage(RaftConfig.Flush.FSYNC, 4 << 20, 1L << 40))
+                .storage(new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 4 << 20, 1L << 40))
                 .disk(1, disk)
                 .defaultTiming()
                 .born()) {
@@ -517,7 +518,7 @@ class RaftServerTest {
             RaftServer node = replicas.node(1);
             CompletableFuture<ProposeResult> second = new CompletableFuture<>();
             ByteBuffer payload = ByteBuffer.allocate(1);
-            int crc = Entry.crcOf(payload);
+            int crc = LogEntry.crcOf(payload);
 
             node.propose(
                     payload,
@@ -533,7 +534,7 @@ class RaftServerTest {
     @Test
     void theLogIsTrimmedOnlyAsFarAsTheStateMachineIsDurable() throws IOException {
         try (Replicas replicas = Replicas.inMemory(folder, 1, network)
-                .storage(new RaftConfig.Storage(RaftConfig.Flush.FSYNC, 1 << 20, 1L << 30))
+                .storage(new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 1 << 20, 1L << 30))
                 .born()) {
             RaftServer node = replicas.node(1);
             for (int i = 0; i < 50; i++) {
@@ -555,7 +556,7 @@ class RaftServerTest {
 
     @Test
     void asynchronousFlushCommitsAndSurvivesARestart() throws IOException {
-        RaftConfig.Storage storage = new RaftConfig.Storage(RaftConfig.Flush.ASYNC, 8 << 20, 1L << 30);
+        RaftConfig.StorageConfig storage = new RaftConfig.StorageConfig(RaftConfig.FlushMode.ASYNC, 8 << 20, 1L << 30);
         List<String> commands = numbered("c", 200);
         try (Replicas replicas = three().storage(storage).born()) {
             proposeAll(replicas.node(replicas.leader()), commands).forEach(CompletableFuture::join);

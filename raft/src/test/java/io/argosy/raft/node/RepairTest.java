@@ -3,8 +3,8 @@ package io.argosy.raft.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.argosy.raft.Entry;
-import io.argosy.raft.OperatorResult;
+import io.argosy.raft.LogEntry;
+import io.argosy.raft.RaftAdminResult;
 import io.argosy.raft.RaftConfig;
 import io.argosy.raft.RaftNode;
 import java.io.IOException;
@@ -30,7 +30,7 @@ class RepairTest {
 
     private Replicas three() {
         return Replicas.inMemory(folder, 3, new MemoryNetwork())
-                .storage(new RaftConfig.Storage(RaftConfig.Flush.FSYNC, 64 << 10, 1L << 30));
+                .storage(new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 64 << 10, 1L << 30));
     }
 
     private static void write(Replicas replicas, int count) {
@@ -78,12 +78,12 @@ class RepairTest {
         long index = Math.max(like.status().firstIndex(), node.status().firstIndex());
         while (index <= last) {
             try {
-                Entry here = node.log().readBlocking(index, 1).get(0);
-                Entry there = like.log().readBlocking(index, 1).get(0);
+                LogEntry here = node.log().readBlocking(index, 1).get(0);
+                LogEntry there = like.log().readBlocking(index, 1).get(0);
                 if (here.term() != there.term() || !here.payload().equals(there.payload())) {
                     return false;
                 }
-            } catch (RaftNode.DamagedEntryException | RaftNode.TrimmedException e) {
+            } catch (RaftNode.CorruptEntryException | RaftNode.TrimmedException e) {
                 return false;
             }
             index++;
@@ -131,7 +131,7 @@ class RepairTest {
             RaftServer node = replicas.node(hurt);
             RaftServer leader = replicas.node(replicas.leader());
             await().atMost(Replicas.PATIENCE).until(() -> node.status().appliedIndex() > 160);
-            await().atMost(Replicas.PATIENCE).until(() -> node.scrubbed().finished() == 1);
+            await().atMost(Replicas.PATIENCE).until(() -> node.scrubStatus().finished() == 1);
             Path data = replicas.folderOf(Replicas.id(hurt));
             List<Path> logs = segments(replicas, hurt);
             flip(logs.get(0), 30_000); // a payload
@@ -145,16 +145,17 @@ class RepairTest {
             node.scrub(100 << 20);
 
             await().atMost(Replicas.PATIENCE)
-                    .until(() -> node.scrubbed().finished() == 2
-                            && node.scrubbed().open().isEmpty());
+                    .until(() -> node.scrubStatus().finished() == 2
+                            && node.scrubStatus().open().isEmpty());
             awaitWhole(node, leader);
-            assertThat(node.scrubbed().damaged()).isGreaterThanOrEqualTo(5);
-            assertThat(node.scrubbed().repaired()).isEqualTo(node.scrubbed().damaged());
+            assertThat(node.scrubStatus().damaged()).isGreaterThanOrEqualTo(5);
+            assertThat(node.scrubStatus().repaired())
+                    .isEqualTo(node.scrubStatus().damaged());
             assertThat(replicas.exitCodes).isEmpty();
             replicas.stop(hurt);
             RaftServer again = replicas.start(hurt);
-            await().atMost(Replicas.PATIENCE).until(() -> again.scrubbed().finished() == 1);
-            assertThat(again.scrubbed().damaged()).isZero();
+            await().atMost(Replicas.PATIENCE).until(() -> again.scrubStatus().finished() == 1);
+            assertThat(again.scrubStatus().damaged()).isZero();
             awaitWhole(again, leader);
         }
     }
@@ -328,9 +329,9 @@ class RepairTest {
             int hurt = replicas.follower();
             assertThat(replicas.node(replicas.leader())
                             .operations()
-                            .changeFlush(RaftConfig.Flush.ASYNC)
+                            .changeFlush(RaftConfig.FlushMode.ASYNC)
                             .join())
-                    .isInstanceOf(OperatorResult.Done.class);
+                    .isInstanceOf(RaftAdminResult.Done.class);
             write(replicas, 10);
             long all = replicas.node(replicas.leader()).status().commitIndex();
             await().atMost(Replicas.PATIENCE)
@@ -360,16 +361,16 @@ class RepairTest {
             int hurt = replicas.follower();
             replicas.stop(hurt);
             // One large file: so no later file's header names the membership of the entry.
-            replicas.storage(new RaftConfig.Storage(RaftConfig.Flush.FSYNC, 8 << 20, 1L << 30));
+            replicas.storage(new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 8 << 20, 1L << 30));
             replicas.start(hurt);
             writeUntilApplied(replicas, 10, hurt);
             Path beside = replicas.folderOf(Replicas.id(hurt)).resolve("membership");
             byte[] recordedBefore = Files.readAllBytes(beside);
             assertThat(replicas.node(replicas.leader())
                             .operations()
-                            .changeFlush(RaftConfig.Flush.ASYNC)
+                            .changeFlush(RaftConfig.FlushMode.ASYNC)
                             .join())
-                    .isInstanceOf(OperatorResult.Done.class);
+                    .isInstanceOf(RaftAdminResult.Done.class);
             long all = writeUntilApplied(replicas, 150, hurt);
             byte[] change = bytesOf(
                     replicas.node(hurt).status().membership().orElseThrow().encode());
@@ -381,7 +382,7 @@ class RepairTest {
             flip(file, at + 20);
             trimTo(replicas, 60);
 
-            replicas.storage(new RaftConfig.Storage(RaftConfig.Flush.FSYNC, 64 << 10, 1L << 30));
+            replicas.storage(new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 64 << 10, 1L << 30));
             RaftServer node = replicas.start(hurt);
             await().atMost(Replicas.PATIENCE).until(() -> node.status().appliedIndex() >= all);
             replicas.machine(hurt).needs(61);

@@ -2,9 +2,9 @@ package io.argosy.raft.node;
 
 import static org.awaitility.Awaitility.await;
 
-import io.argosy.raft.Entry;
 import io.argosy.raft.FreePort;
 import io.argosy.raft.GroupClock;
+import io.argosy.raft.LogEntry;
 import io.argosy.raft.ProposeResult;
 import io.argosy.raft.RaftConfig;
 import io.argosy.raft.ReplicaId;
@@ -16,7 +16,7 @@ import io.argosy.raft.transport.GrpcPeerTransport;
 import io.argosy.raft.transport.PeerTransport;
 import io.argosy.wire.auth.ClusterSecret;
 import io.argosy.wire.auth.PeerCredentials;
-import io.argosy.wire.grpc.LateServices;
+import io.argosy.wire.grpc.DeferredServiceRegistry;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
@@ -60,14 +60,16 @@ final class Replicas implements AutoCloseable {
     private Supplier<StateMachine> makeMachine = ListMachine::new;
     private final Map<ReplicaId, PeerTransport> transports = new TreeMap<>();
     private final AtomicLong skippedNanos = new AtomicLong();
-    private RaftConfig.Timing timing;
-    private RaftConfig.Storage storage = new RaftConfig.Storage(RaftConfig.Flush.FSYNC, 8 << 20, 1L << 30);
-    private RaftConfig.Limits limits = new RaftConfig.Limits(1 << 20, 8 << 20, 64 << 20, 16 << 20, 2, 100 << 20);
+    private RaftConfig.ElectionTiming timing;
+    private RaftConfig.StorageConfig storage =
+            new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 8 << 20, 1L << 30);
+    private RaftConfig.ReplicationLimits limits =
+            new RaftConfig.ReplicationLimits(1 << 20, 8 << 20, 64 << 20, 16 << 20, 2, 100 << 20);
 
     private Replicas(Path folder, int count, Optional<MemoryNetwork> network) {
         this.folder = folder;
         this.network = network;
-        this.timing = RaftConfig.Timing.relaxed(count);
+        this.timing = RaftConfig.ElectionTiming.relaxed(count);
         for (int i = 1; i <= count; i++) {
             addresses.put(new ReplicaId(i), FreePort.address());
         }
@@ -85,18 +87,18 @@ final class Replicas implements AutoCloseable {
         return new ReplicaId(value);
     }
 
-    Replicas storage(RaftConfig.Storage toUse) {
+    Replicas storage(RaftConfig.StorageConfig toUse) {
         storage = toUse;
         return this;
     }
 
     /** For tests that wait for many election timeouts. */
     Replicas defaultTiming() {
-        timing = RaftConfig.Timing.DEFAULT;
+        timing = RaftConfig.ElectionTiming.DEFAULT;
         return this;
     }
 
-    Replicas limits(RaftConfig.Limits toUse) {
+    Replicas limits(RaftConfig.ReplicationLimits toUse) {
         limits = toUse;
         return this;
     }
@@ -170,8 +172,8 @@ final class Replicas implements AutoCloseable {
                         new SecureRandom(),
                         System::nanoTime,
                         new GroupClock(InstantSource.system(), System::nanoTime),
-                        new LateServices()));
-        Surroundings surroundings = new Surroundings(
+                        new DeferredServiceRegistry()));
+        RaftEnvironment surroundings = new RaftEnvironment(
                 this::nanos,
                 new SplittableRandom(number),
                 UUID::randomUUID,
@@ -274,7 +276,7 @@ final class Replicas implements AutoCloseable {
 
     static CompletableFuture<ProposeResult> propose(RaftServer node, ByteBuffer payload) {
         CompletableFuture<ProposeResult> result = new CompletableFuture<>();
-        node.propose(payload, Entry.crcOf(payload), result::complete);
+        node.propose(payload, LogEntry.crcOf(payload), result::complete);
         return result;
     }
 

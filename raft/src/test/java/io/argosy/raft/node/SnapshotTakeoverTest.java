@@ -3,16 +3,16 @@ package io.argosy.raft.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.argosy.raft.Entry;
+import io.argosy.raft.LogEntry;
 import io.argosy.raft.ProposeResult;
 import io.argosy.raft.RaftConfig;
 import io.argosy.raft.RaftNode.NotCommittedException;
+import io.argosy.raft.RaftRole;
 import io.argosy.raft.ReplicaId;
-import io.argosy.raft.Role;
 import io.argosy.raft.storage.Disk;
 import io.argosy.raft.storage.FileSystemDisk;
 import io.argosy.raft.storage.LocalStore;
-import io.argosy.raft.transport.Bulk;
+import io.argosy.raft.transport.BulkTransfer;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
@@ -52,7 +52,7 @@ class SnapshotTakeoverTest {
 
     private final MemoryNetwork network = new MemoryNetwork();
     private final List<Node> nodes = new ArrayList<>();
-    private final List<Lane> lanes = new ArrayList<>();
+    private final List<SteppedWorker> lanes = new ArrayList<>();
     private long steps;
     private long nowNanos;
 
@@ -63,10 +63,10 @@ class SnapshotTakeoverTest {
 
     private long snapshotIndex;
 
-    private record Node(ReplicaId id, Replica replica, LocalStore store, ListMachine machine) {
+    private record Node(ReplicaId id, ReplicaEventLoop replica, LocalStore store, ListMachine machine) {
 
         boolean leads() {
-            return replica.status().role() == Role.LEADER;
+            return replica.status().role() == RaftRole.LEADER;
         }
 
         long appliedIndex() {
@@ -155,12 +155,12 @@ class SnapshotTakeoverTest {
                 .isInstanceOf(NotCommittedException.class);
         assertThat(deposed.replica.log().cached(index)).isEmpty();
 
-        CompletableFuture<Bulk.Answer> toPeer =
-                deposed.replica.bulk().serve(leader.id, new Bulk.ReadLog(index, index, SEGMENT_BYTES));
+        CompletableFuture<BulkTransfer.Response> toPeer =
+                deposed.replica.bulk().serve(leader.id, new BulkTransfer.ReadLog(index, index, SEGMENT_BYTES));
         deposed.replica.bulk().step();
         assertThat(toPeer.getNow(null))
                 .isInstanceOfSatisfying(
-                        Bulk.LogPart.class,
+                        BulkTransfer.LogChunk.class,
                         part -> assertThat(part.committedIndex()).isEqualTo(committedIndex));
 
         commit(leader, "after the snapshot");
@@ -178,26 +178,27 @@ class SnapshotTakeoverTest {
                 peers,
                 ADDRESS,
                 folder.resolve("replica-" + id.value()),
-                RaftConfig.Timing.DEFAULT,
-                RaftConfig.Limits.DEFAULT,
-                new RaftConfig.Storage(RaftConfig.Flush.FSYNC, SEGMENT_BYTES, 0, RaftConfig.Scrub.NEVER));
+                RaftConfig.ElectionTiming.DEFAULT,
+                RaftConfig.ReplicationLimits.DEFAULT,
+                new RaftConfig.StorageConfig(
+                        RaftConfig.FlushMode.FSYNC, SEGMENT_BYTES, 0, RaftConfig.ScrubConfig.NEVER));
         Disk disk = new FileSystemDisk();
         LocalStore store =
                 LocalStore.openStepped(disk, config.dataFolder(), config.storage(), () -> new UUID(7, id.value()));
         ListMachine machine = new ListMachine();
-        Replica replica = new Replica(
+        ReplicaEventLoop replica = new ReplicaEventLoop(
                 config,
                 disk,
                 store,
                 machine,
                 network.transport(id),
-                new Surroundings(
+                new RaftEnvironment(
                         () -> nowNanos,
                         new SplittableRandom(id.value()),
                         () -> new UUID(1, 1),
                         Thread::new,
                         (code, cause) -> {}),
-                new Replica.Lanes(() -> {}, () -> {}, () -> {}, () -> {}, Runnable::run));
+                new ReplicaEventLoop.WorkerSignals(() -> {}, () -> {}, () -> {}, () -> {}, Runnable::run));
         nodes.add(new Node(id, replica, store, machine));
         lanes.addAll(List.of(replica, replica.writer(), replica.applier(), replica.bulk()));
         replica.begin();
@@ -211,7 +212,7 @@ class SnapshotTakeoverTest {
     private static CompletableFuture<ProposeResult> propose(Node node, String command) {
         CompletableFuture<ProposeResult> result = new CompletableFuture<>();
         ByteBuffer payload = StandardCharsets.UTF_8.encode(command);
-        node.replica.propose(payload, Entry.crcOf(payload), result::complete);
+        node.replica.propose(payload, LogEntry.crcOf(payload), result::complete);
         return result;
     }
 

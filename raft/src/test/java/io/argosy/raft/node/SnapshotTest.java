@@ -3,13 +3,13 @@ package io.argosy.raft.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.argosy.raft.Entry;
 import io.argosy.raft.EntryType;
+import io.argosy.raft.LogEntry;
 import io.argosy.raft.RaftConfig;
 import io.argosy.raft.RaftNode;
 import io.argosy.raft.storage.FileSystemDisk;
 import io.argosy.raft.storage.LocalStore;
-import io.argosy.raft.transport.Bulk;
+import io.argosy.raft.transport.BulkTransfer;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -31,7 +31,7 @@ class SnapshotTest {
 
     private Replicas three(boolean grpc) {
         Replicas replicas = grpc ? Replicas.overGrpc(folder, 3) : Replicas.inMemory(folder, 3, new MemoryNetwork());
-        return replicas.storage(new RaftConfig.Storage(RaftConfig.Flush.FSYNC, 64 << 10, 1L << 30));
+        return replicas.storage(new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 64 << 10, 1L << 30));
     }
 
     /** Commits commands and drops the older half of the log everywhere. */
@@ -163,7 +163,7 @@ class SnapshotTest {
         return LocalStore.openStepped(
                 new FileSystemDisk(),
                 folder,
-                new RaftConfig.Storage(RaftConfig.Flush.FSYNC, 64 << 10, 1L << 30),
+                new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 64 << 10, 1L << 30),
                 UUID::randomUUID);
     }
 
@@ -171,19 +171,19 @@ class SnapshotTest {
     void aReplicaThatAppliedNothingGivesNoSnapshotAndGoesOn() throws Exception {
         try (LocalStore store = openedStore()) {
             ListMachine machine = new ListMachine();
-            SnapshotSource source = new SnapshotSource(machine, store);
+            PeerSnapshotServer source = new PeerSnapshotServer(machine, store);
 
             assertThat(source.open(1))
                     .isInstanceOfSatisfying(
-                            Bulk.Refused.class,
-                            refused -> assertThat(refused.reason()).isEqualTo(Bulk.Reason.LATER));
+                            BulkTransfer.Rejected.class,
+                            refused -> assertThat(refused.reason()).isEqualTo(BulkTransfer.Reason.LATER));
 
             assertThat(source.pinnedIndex()).isEqualTo(Long.MAX_VALUE);
-            Entry first = Entry.of(1, 1, EntryType.COMMAND, ByteBuffer.wrap(new byte[] {'a'}));
+            LogEntry first = LogEntry.of(1, 1, EntryType.COMMAND, ByteBuffer.wrap(new byte[] {'a'}));
             store.log().append(List.of(first));
             store.log().sync();
             machine.apply(List.of(first));
-            assertThat(source.open(2)).isInstanceOf(Bulk.Snapshot.class);
+            assertThat(source.open(2)).isInstanceOf(BulkTransfer.OpenedSnapshot.class);
             source.drop();
         }
     }
@@ -193,15 +193,15 @@ class SnapshotTest {
     void aReplicaWhoseLogIsDamagedGivesNoSnapshot() throws Exception {
         try (LocalStore store = openedStore()) {
             ListMachine machine = new ListMachine();
-            Entry first = Entry.of(1, 1, EntryType.COMMAND, ByteBuffer.wrap(new byte[] {'a'}));
+            LogEntry first = LogEntry.of(1, 1, EntryType.COMMAND, ByteBuffer.wrap(new byte[] {'a'}));
             machine.apply(List.of(first));
             store.restored(1);
             assertThat(store.log().damage()).isNotEmpty();
 
-            assertThat(new SnapshotSource(machine, store).open(1))
+            assertThat(new PeerSnapshotServer(machine, store).open(1))
                     .isInstanceOfSatisfying(
-                            Bulk.Refused.class,
-                            refused -> assertThat(refused.reason()).isEqualTo(Bulk.Reason.LATER));
+                            BulkTransfer.Rejected.class,
+                            refused -> assertThat(refused.reason()).isEqualTo(BulkTransfer.Reason.LATER));
         }
     }
 }

@@ -18,13 +18,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
-/** The production {@link Replica} with its lanes in the hands of the simulator: opens this package's doors, no more. */
+/** The production {@link ReplicaEventLoop} with its lanes in the hands of the simulator: opens this package's doors, no more. */
 public final class SteppedReplica {
 
     /** Answer of a step after the last one. */
-    public static final long ENDED = Lane.ENDED;
+    public static final long ENDED = SteppedWorker.ENDED;
 
-    private final Replica replica;
+    private final ReplicaEventLoop replica;
     private final ReplicaStore store;
 
     /** Called when a lane has work. */
@@ -36,13 +36,13 @@ public final class SteppedReplica {
             ReplicaStore store,
             StateMachine stateMachine,
             PeerTransport transport,
-            Surroundings surroundings,
+            RaftEnvironment surroundings,
             Wakes wakes)
             throws IOException {
-        Replica.Lanes lanes = new Replica.Lanes(
+        ReplicaEventLoop.WorkerSignals lanes = new ReplicaEventLoop.WorkerSignals(
                 wakes.loop()::run, wakes.writer()::run, wakes.applier()::run, wakes.bulk()::run, wakes.readers());
         this.store = store;
-        this.replica = new Replica(config, disk, store, stateMachine, transport, surroundings, lanes);
+        this.replica = new ReplicaEventLoop(config, disk, store, stateMachine, transport, surroundings, lanes);
     }
 
     public void begin() {
@@ -50,13 +50,13 @@ public final class SteppedReplica {
     }
 
     /**
-     * Nanos until the next step, as {@link Lane#step}.
+     * Nanos until the next step, as {@link SteppedWorker#step}.
      *
-     * @param rests as {@link SharedLane} lets it rest
+     * @param rests as {@link CallerRunsWorker} lets it rest
      */
     public long stepLoop(boolean rests) {
         long waitNanos = replica.step();
-        return waitNanos > 0 && rests ? Math.max(waitNanos, replica.restNanos()) : waitNanos;
+        return waitNanos > 0 && rests ? Math.max(waitNanos, replica.idleNanos()) : waitNanos;
     }
 
     /** Whether the writer has something to do; then time passes, then {@link #writerPerforms}. */
@@ -120,14 +120,14 @@ public final class SteppedReplica {
     }
 
     public ScrubStatus scrubbed() {
-        return replica.scrubbed();
+        return replica.scrubStatus();
     }
 
     public CompletableFuture<UUID> bootstrap() {
         return replica.bootstrap();
     }
 
-    public RaftNode.Operations operations() {
+    public RaftNode.AdminOperations operations() {
         return replica.operations();
     }
 

@@ -2,10 +2,10 @@ package io.argosy.raft.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.raft.Entry;
 import io.argosy.raft.FreePort;
-import io.argosy.raft.OperatorResult;
+import io.argosy.raft.LogEntry;
 import io.argosy.raft.ProposeResult;
+import io.argosy.raft.RaftAdminResult;
 import io.argosy.raft.RaftConfig;
 import io.argosy.raft.RaftStatus;
 import io.argosy.raft.ReplicaId;
@@ -32,10 +32,11 @@ import org.junit.jupiter.api.Test;
 /** A leader that should not lead hands over after twenty election timeouts. So these replicas run on virtual time. */
 class UnfitLeaderTest {
 
-    private static final RaftConfig.Timing TIMING = RaftConfig.Timing.DEFAULT;
-    private static final RaftConfig.Storage STORAGE = new RaftConfig.Storage(RaftConfig.Flush.FSYNC, 4 << 20, 1L << 40);
-    private static final RaftConfig.Limits LIMITS =
-            new RaftConfig.Limits(1 << 20, 8 << 20, 64 << 20, 16 << 20, 2, 100 << 20);
+    private static final RaftConfig.ElectionTiming TIMING = RaftConfig.ElectionTiming.DEFAULT;
+    private static final RaftConfig.StorageConfig STORAGE =
+            new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 4 << 20, 1L << 40);
+    private static final RaftConfig.ReplicationLimits LIMITS =
+            new RaftConfig.ReplicationLimits(1 << 20, 8 << 20, 64 << 20, 16 << 20, 2, 100 << 20);
     private static final int QUOTA_BYTES = 24 << 20;
     private static final ReplicaId FIRST = Replicas.id(1);
 
@@ -60,7 +61,7 @@ class UnfitLeaderTest {
         runUntil(() -> leader().isPresent());
         runUntil(() -> first().status().leading()
                 || answer(leader().orElseThrow().operations().transferLeadership(Optional.of(FIRST)))
-                        instanceof OperatorResult.Done);
+                        instanceof RaftAdminResult.Done);
         runUntil(() -> first().status().leading());
         assertThat(propose(first(), 1)).isInstanceOf(ProposeResult.Committed.class);
     }
@@ -80,7 +81,7 @@ class UnfitLeaderTest {
                 store,
                 new ListMachine(),
                 network.transport(config.self()),
-                new Surroundings(
+                new RaftEnvironment(
                         () -> nowNanos,
                         random,
                         UUID::randomUUID,
@@ -133,7 +134,7 @@ class UnfitLeaderTest {
     private ProposeResult propose(SteppedReplica at, int bytes) {
         ByteBuffer payload = ByteBuffer.allocate(bytes);
         CompletableFuture<ProposeResult> result = new CompletableFuture<>();
-        at.propose(payload, Entry.crcOf(payload), result::complete);
+        at.propose(payload, LogEntry.crcOf(payload), result::complete);
         return answer(result);
     }
 

@@ -3,17 +3,17 @@ package io.argosy.raft.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.argosy.raft.core.Message;
-import io.argosy.raft.core.Message.AppendRequest;
-import io.argosy.raft.core.Message.AppendResponse;
-import io.argosy.raft.core.Message.Heartbeat;
-import io.argosy.raft.core.Message.HeartbeatResponse;
-import io.argosy.raft.core.Message.LeaderResigned;
-import io.argosy.raft.core.Message.Refusal;
-import io.argosy.raft.core.Message.SnapshotOffer;
-import io.argosy.raft.core.Message.TimeoutNow;
-import io.argosy.raft.core.Message.VoteRequest;
-import io.argosy.raft.core.Message.VoteResponse;
+import io.argosy.raft.core.RaftMessage;
+import io.argosy.raft.core.RaftMessage.AppendRequest;
+import io.argosy.raft.core.RaftMessage.AppendResponse;
+import io.argosy.raft.core.RaftMessage.Heartbeat;
+import io.argosy.raft.core.RaftMessage.HeartbeatResponse;
+import io.argosy.raft.core.RaftMessage.LeaderResigned;
+import io.argosy.raft.core.RaftMessage.SnapshotOffer;
+import io.argosy.raft.core.RaftMessage.TimeoutNow;
+import io.argosy.raft.core.RaftMessage.VoteRejection;
+import io.argosy.raft.core.RaftMessage.VoteRequest;
+import io.argosy.raft.core.RaftMessage.VoteResponse;
 import io.argosy.raft.storage.Disk;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -105,9 +105,9 @@ final class CampaignTest {
 
     @Test
     void everyMessageHasWords() {
-        List<Message> all = List.of(
+        List<RaftMessage> all = List.of(
                 new VoteRequest(5, 12, 4, true, false, true, false),
-                new VoteResponse(5, false, false, Refusal.LEADER_ALIVE),
+                new VoteResponse(5, false, false, VoteRejection.LEADER_ALIVE),
                 new AppendRequest(5, 0, 0, 0, 7, List.of(), false),
                 new AppendResponse(5, 7, true, 12, 3, 10, 9, false),
                 new Heartbeat(5, 12, 0, 7),
@@ -116,7 +116,7 @@ final class CampaignTest {
                 new SnapshotOffer(5, 100, 4),
                 new LeaderResigned(5));
 
-        assertThat(all).hasSameSizeAs(Message.class.getPermittedSubclasses());
+        assertThat(all).hasSameSizeAs(RaftMessage.class.getPermittedSubclasses());
         assertThat(all.stream().map(Words::of))
                 .containsExactly(
                         "would you vote for me in term 5, my log ends with entry 12 of term 4, the leader has died",

@@ -1,8 +1,8 @@
 package io.argosy.raft.sim;
 
-import io.argosy.raft.Entry;
+import io.argosy.raft.LogEntry;
 import io.argosy.raft.ReplicaId;
-import io.argosy.raft.core.Message;
+import io.argosy.raft.core.RaftMessage;
 
 /** One rule. Overrides what it must see; everything is called right after it happened, and must be cheap. */
 abstract class Check {
@@ -16,15 +16,15 @@ abstract class Check {
     /** The node began to lead the term in the turn that just ended. */
     void elected(SimulatedNode node) {}
 
-    void sent(SimulatedNode node, ReplicaId to, Message message) {}
+    void sent(SimulatedNode node, ReplicaId to, RaftMessage message) {}
 
     /** The first node that knows the entry to be committed. */
     void committed(SimulatedNode node, long index, long term) {}
 
     /** @param prevTerm term of the entry before it in this log, -1 if unknown */
-    void appended(SimulatedNode node, Entry entry, long prevTerm) {}
+    void appended(SimulatedNode node, LogEntry entry, long prevTerm) {}
 
     void truncating(SimulatedNode node, long fromIndex) {}
 
-    void applied(SimulatedNode node, Entry entry) {}
+    void applied(SimulatedNode node, LogEntry entry) {}
 }

@@ -1,16 +1,16 @@
 package io.argosy.raft.sim;
 
-import io.argosy.raft.Entry;
 import io.argosy.raft.EntryType;
-import io.argosy.raft.Member;
+import io.argosy.raft.LogEntry;
 import io.argosy.raft.Membership;
+import io.argosy.raft.RaftMember;
+import io.argosy.raft.RaftRole;
 import io.argosy.raft.ReplicaId;
-import io.argosy.raft.Role;
-import io.argosy.raft.core.Message;
 import io.argosy.raft.core.RaftCore;
-import io.argosy.raft.core.RestoredState.ConfigAt;
+import io.argosy.raft.core.RaftMessage;
+import io.argosy.raft.core.RestoredRaftState.IndexedMembership;
 import io.argosy.raft.storage.SnapshotManifest;
-import io.argosy.raft.transport.Bulk;
+import io.argosy.raft.transport.BulkTransfer;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Optional;
@@ -84,7 +84,7 @@ final class Checks {
                 check.committed(node, index, term);
             }
         }
-        if (core.role() == Role.LEADER && node.ledTerm() != core.term()) {
+        if (core.role() == RaftRole.LEADER && node.ledTerm() != core.term()) {
             node.leads(core.term());
             highestLeaderTerm = Math.max(highestLeaderTerm, core.term());
             world.counts().elections++;
@@ -97,13 +97,13 @@ final class Checks {
         }
     }
 
-    void sent(SimulatedNode node, ReplicaId to, Message message) {
+    void sent(SimulatedNode node, ReplicaId to, RaftMessage message) {
         for (Check check : all) {
             check.sent(node, to, message);
         }
     }
 
-    void appended(SimulatedNode node, Entry entry, long prevTerm) {
+    void appended(SimulatedNode node, LogEntry entry, long prevTerm) {
         for (Check check : all) {
             check.appended(node, entry, prevTerm);
         }
@@ -116,7 +116,7 @@ final class Checks {
     }
 
     /** E4: every replica shows and applies the same committed entry at an index. */
-    void shown(SimulatedNode node, Entry entry, String where) {
+    void shown(SimulatedNode node, LogEntry entry, String where) {
         int index = (int) entry.index();
         if (index > committedIndex) {
             throw violated(node, "E4 " + where + " shows " + entry + " but only " + committedIndex + " is committed");
@@ -126,7 +126,7 @@ final class Checks {
                     node, "E4 " + where + " shows " + entry + " but committed is one of term " + committedTerms[index]);
         }
         // Of the bytes, not of what their header says.
-        int crc = Entry.crcOf(entry.payload());
+        int crc = LogEntry.crcOf(entry.payload());
         if (!contentKnown[index]) {
             contentKnown[index] = true;
             committedCrcs[index] = crc;
@@ -139,10 +139,10 @@ final class Checks {
     /** E10: R36, R37. */
     private void requireSuccessor(SimulatedNode node, Membership before, Membership now) {
         require(now.retired().containsAll(before.retired()), node, "E10 R37 forgets used ids: " + now);
-        for (Member member : now.members()) {
+        for (RaftMember member : now.members()) {
             require(!before.isRetired(member.id()), node, "E10 R37 uses an id again: " + now);
             require(
-                    !before.givesToAnother(member.id(), member.storeUuid()),
+                    !before.hasOtherStore(member.id(), member.storeUuid()),
                     node,
                     "E10 R36 gives an id to another store: " + now);
         }
@@ -150,8 +150,8 @@ final class Checks {
     }
 
     /** E4: log that one replica gives to another. */
-    void given(SimulatedNode node, Bulk.LogPart part) {
-        for (Entry entry : part.entries()) {
+    void given(SimulatedNode node, BulkTransfer.LogChunk part) {
+        for (LogEntry entry : part.entries()) {
             if (entry.index() <= part.committedIndex()) {
                 shown(node, entry, "the giver of log");
             }
@@ -159,8 +159,9 @@ final class Checks {
     }
 
     /** The newest membership that is committed at or below the index, as far as any replica has applied. */
-    Optional<ConfigAt> membershipAt(long index) {
-        return Optional.ofNullable(memberships.floorEntry(index)).map(e -> new ConfigAt(e.getKey(), e.getValue()));
+    Optional<IndexedMembership> membershipAt(long index) {
+        return Optional.ofNullable(memberships.floorEntry(index))
+                .map(e -> new IndexedMembership(e.getKey(), e.getValue()));
     }
 
     /** R25: a snapshot holds what was committed at its index. */
@@ -187,7 +188,7 @@ final class Checks {
         }
     }
 
-    void applied(SimulatedNode node, Entry entry) {
+    void applied(SimulatedNode node, LogEntry entry) {
         shown(node, entry, "apply");
         if (entry.type() == EntryType.CONFIG && !memberships.containsKey(entry.index())) {
             Membership now = Membership.decode(entry.payload());

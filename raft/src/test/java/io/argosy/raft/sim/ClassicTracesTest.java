@@ -2,8 +2,8 @@ package io.argosy.raft.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.raft.Forbidden.Reason;
-import io.argosy.raft.OperatorResult;
+import io.argosy.raft.ChangeRejection.Reason;
+import io.argosy.raft.RaftAdminResult;
 import io.argosy.raft.RaftNode;
 import java.util.ArrayList;
 import java.util.List;
@@ -57,7 +57,7 @@ class ClassicTracesTest {
         world.runFor(3_000 * MILLI);
 
         others.forEach(other -> cut(world, other, List.of(a, e)));
-        CompletableFuture<OperatorResult> promotion = begin(a, o -> o.promote(e.id()));
+        CompletableFuture<RaftAdminResult> promotion = begin(a, o -> o.promote(e.id()));
         until(world, "E knows that it is a voter", () -> knowsAsVoter(e));
         long promotedBy = a.core().term();
         until(world, "another replica leads", () -> others.stream().anyMatch(SimulatedNode::leads));
@@ -67,7 +67,7 @@ class ClassicTracesTest {
         SimulatedNode c = others.get(0);
         SimulatedNode d = others.get(1);
         cut(world, d, List.of(b, c));
-        OperatorResult removal = ask(world, b, o -> o.remove(a.id()));
+        RaftAdminResult removal = ask(world, b, o -> o.remove(a.id()));
         world.runFor(100 * MILLI);
         cut(world, a, List.of(b, c));
         cut(world, e, List.of(b, c));
@@ -80,7 +80,7 @@ class ClassicTracesTest {
 
         assertThat(removal)
                 .isInstanceOfSatisfying(
-                        OperatorResult.Refused.class,
+                        RaftAdminResult.Rejected.class,
                         refused -> assertThat(refused.why().reason()).isEqualTo(Reason.TERM_NOT_OPEN));
         assertThat(promotion).isNotNull();
         assertThat(a.membership().orElseThrow().voters()).hasSize(5);
@@ -217,14 +217,16 @@ class ClassicTracesTest {
         }
     }
 
-    private static CompletableFuture<OperatorResult> begin(
-            SimulatedNode node, Function<RaftNode.Operations, CompletableFuture<OperatorResult>> request) {
+    private static CompletableFuture<RaftAdminResult> begin(
+            SimulatedNode node, Function<RaftNode.AdminOperations, CompletableFuture<RaftAdminResult>> request) {
         return request.apply(node.replica().operations());
     }
 
-    private static OperatorResult ask(
-            World world, SimulatedNode node, Function<RaftNode.Operations, CompletableFuture<OperatorResult>> request) {
-        CompletableFuture<OperatorResult> answer = begin(node, request);
+    private static RaftAdminResult ask(
+            World world,
+            SimulatedNode node,
+            Function<RaftNode.AdminOperations, CompletableFuture<RaftAdminResult>> request) {
+        CompletableFuture<RaftAdminResult> answer = begin(node, request);
         until(world, "the operator is answered", answer::isDone);
         return answer.join();
     }

@@ -1,9 +1,9 @@
 package io.argosy.raft.sim;
 
-import io.argosy.raft.Entry;
 import io.argosy.raft.EntryType;
+import io.argosy.raft.LogEntry;
 import io.argosy.raft.ProposeResult;
-import io.argosy.raft.RaftNode.DamagedEntryException;
+import io.argosy.raft.RaftNode.CorruptEntryException;
 import io.argosy.raft.RaftNode.NotLeaderException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -103,7 +103,7 @@ final class Clients {
         Operation operation = new Operation(acknowledgedIndex);
         operations.add(operation);
         ByteBuffer command = workload.command(number, world.swarm().payloadBytesMax, random);
-        node.replica().propose(command, Entry.crcOf(command), result -> decided(node, number, operation, result));
+        node.replica().propose(command, LogEntry.crcOf(command), result -> decided(node, number, operation, result));
         world.counts().operations++;
     }
 
@@ -138,7 +138,7 @@ final class Clients {
     }
 
     /** An entry became known for certain. */
-    void learn(SimulatedNode node, Entry entry) {
+    void learn(SimulatedNode node, LogEntry entry) {
         if (entry.index() <= learntIndex) {
             return;
         }
@@ -197,16 +197,16 @@ final class Clients {
             return;
         }
         long from = first + random.nextLong(last - first + 1);
-        CompletableFuture<List<Entry>> unused = node.replica()
+        CompletableFuture<List<LogEntry>> unused = node.replica()
                 .log()
                 .read(from, READ_BYTES)
                 .whenComplete((entries, failure) -> events.after(0, () -> {
                     if (failure == null) {
                         world.counts().logReads++;
-                        for (Entry entry : entries) {
+                        for (LogEntry entry : entries) {
                             world.checks().shown(node, entry, "read of the log");
                         }
-                    } else if (failure instanceof DamagedEntryException && !node.excused()) {
+                    } else if (failure instanceof CorruptEntryException && !node.excused()) {
                         throw new Violation(
                                 "read of the log at replica " + node.id() + ": " + failure.getMessage(), failure);
                     }

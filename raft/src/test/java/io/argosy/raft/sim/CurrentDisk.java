@@ -19,8 +19,8 @@ final class CurrentDisk implements Disk {
     }
 
     @Override
-    public void createFolders(Path folder) throws IOException {
-        disk.get().createFolders(folder);
+    public void createDirectories(Path folder) throws IOException {
+        disk.get().createDirectories(folder);
     }
 
     @Override
@@ -49,8 +49,8 @@ final class CurrentDisk implements Disk {
     }
 
     @Override
-    public void syncFolder(Path folder) throws IOException {
-        disk.get().syncFolder(folder);
+    public void syncDirectory(Path folder) throws IOException {
+        disk.get().syncDirectory(folder);
     }
 
     @Override

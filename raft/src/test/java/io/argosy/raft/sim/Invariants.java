@@ -1,19 +1,19 @@
 package io.argosy.raft.sim;
 
-import io.argosy.raft.Entry;
 import io.argosy.raft.EntryType;
+import io.argosy.raft.LogEntry;
 import io.argosy.raft.Membership;
+import io.argosy.raft.RaftRole;
 import io.argosy.raft.ReplicaId;
-import io.argosy.raft.Role;
-import io.argosy.raft.core.Effects.Persist;
-import io.argosy.raft.core.Effects.ReadReady;
 import io.argosy.raft.core.HardState;
-import io.argosy.raft.core.Message;
-import io.argosy.raft.core.Message.AppendResponse;
-import io.argosy.raft.core.Message.HeartbeatResponse;
-import io.argosy.raft.core.Message.VoteRequest;
-import io.argosy.raft.core.Message.VoteResponse;
 import io.argosy.raft.core.RaftCore;
+import io.argosy.raft.core.RaftMessage;
+import io.argosy.raft.core.RaftMessage.AppendResponse;
+import io.argosy.raft.core.RaftMessage.HeartbeatResponse;
+import io.argosy.raft.core.RaftMessage.VoteRequest;
+import io.argosy.raft.core.RaftMessage.VoteResponse;
+import io.argosy.raft.core.RaftOutput.PersistRequest;
+import io.argosy.raft.core.RaftOutput.ReadReady;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -30,7 +30,7 @@ final class Invariants {
     private final SimulatedCluster cluster;
     private final Map<Long, String> leaders = new HashMap<>();
     private final Map<String, ReplicaId> votes = new HashMap<>();
-    private final List<Entry> committed = new ArrayList<>();
+    private final List<LogEntry> committed = new ArrayList<>();
     private final List<Membership> memberships = new ArrayList<>();
     private final Map<String, Long> readFloors = new HashMap<>();
     private final long[] terms;
@@ -88,7 +88,7 @@ final class Invariants {
         terms[i] = core.term();
         commits[i] = core.commitIndex();
         noteCommitted(replica);
-        if (core.role() == Role.LEADER) {
+        if (core.role() == RaftRole.LEADER) {
             String me = core.term() + "/" + replica.id();
             if (!leading[i].equals(me)) {
                 leading[i] = me;
@@ -115,7 +115,7 @@ final class Invariants {
         long commit = replica.core().commitIndex();
         while (committed.size() < commit) {
             int index = committed.size() + 1;
-            Entry entry = replica.written().get(index - 1);
+            LogEntry entry = replica.written().get(index - 1);
             require(isDurableOnAMajority(replica, entry), replica, "E6 " + entry + " is not durable on a majority");
             committed.add(entry);
             if (entry.type() == EntryType.CONFIG) {
@@ -125,11 +125,11 @@ final class Invariants {
     }
 
     /** Of the voters in force, or, if that membership was appended in this very turn, of those before. */
-    private boolean isDurableOnAMajority(SimulatedReplica replica, Entry entry) {
+    private boolean isDurableOnAMajority(SimulatedReplica replica, LogEntry entry) {
         if (isDurableOnAMajority(replica.core().membership().orElseThrow().membership(), entry)) {
             return true;
         }
-        List<Entry> log = replica.written();
+        List<LogEntry> log = replica.written();
         int judged = 0;
         for (int i = log.size() - 1; i >= 0 && judged < 2; i--) {
             if (log.get(i).type() != EntryType.CONFIG) {
@@ -143,7 +143,7 @@ final class Invariants {
         return false;
     }
 
-    private boolean isDurableOnAMajority(Membership membership, Entry entry) {
+    private boolean isDurableOnAMajority(Membership membership, LogEntry entry) {
         int holders = 0;
         for (SimulatedReplica r : cluster.replicas()) {
             if (r.disk().holds(entry.index(), entry.term())
@@ -162,7 +162,7 @@ final class Invariants {
         return memberships.size();
     }
 
-    void applied(SimulatedReplica replica, Entry entry) {
+    void applied(SimulatedReplica replica, LogEntry entry) {
         int i = replica.position();
         require(entry.index() == applied[i] + 1, replica, "E8 applied " + entry + " after " + applied[i]);
         applied[i] = entry.index();
@@ -174,7 +174,7 @@ final class Invariants {
                 "E4 applied " + entry + " but committed is " + committed.get((int) entry.index() - 1));
     }
 
-    void persisting(SimulatedReplica replica, Persist persist) {
+    void persisting(SimulatedReplica replica, PersistRequest persist) {
         if (persist.truncateFrom().isPresent()) {
             long from = persist.truncateFrom().getAsLong();
             require(from > commits[replica.position()], replica, "R17 truncation from " + from);
@@ -190,7 +190,7 @@ final class Invariants {
         require(last >= replica.disk().flushedAppliedIndex(), replica, "E4 applied entries left the disk");
     }
 
-    void sent(SimulatedReplica replica, ReplicaId to, Message message) {
+    void sent(SimulatedReplica replica, ReplicaId to, RaftMessage message) {
         HardState durable = replica.disk().hardState();
         if (message instanceof VoteRequest m && !m.preVote()) {
             vote(replica, m.term(), replica.id());
@@ -251,7 +251,7 @@ final class Invariants {
         }
     }
 
-    private static boolean same(Entry a, Entry b) {
+    private static boolean same(LogEntry a, LogEntry b) {
         return a == b
                 || (a.index() == b.index()
                         && a.term() == b.term()

@@ -1,7 +1,7 @@
 package io.argosy.raft.sim;
 
-import io.argosy.raft.Entry;
 import io.argosy.raft.EntryType;
+import io.argosy.raft.LogEntry;
 import io.argosy.raft.storage.Disk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -89,8 +89,8 @@ public final class Ledger implements Workload {
         }
 
         @Override
-        public void apply(List<Entry> entries) {
-            for (Entry entry : entries) {
+        public void apply(List<LogEntry> entries) {
+            for (LogEntry entry : entries) {
                 if (entry.index() != state.applied + 1) {
                     throw new IllegalStateException("applied " + entry + " after " + state.applied);
                 }
@@ -114,7 +114,7 @@ public final class Ledger implements Workload {
         /** A head and one to three files of accounts, so that there is something to fetch in parts. */
         @Override
         public long snapshot(Path folder) throws IOException {
-            disk.createFolders(folder);
+            disk.createDirectories(folder);
             ByteBuffer head = ByteBuffer.allocate(32)
                     .putLong(state.applied)
                     .putLong(state.chain)

@@ -1,9 +1,9 @@
 package io.argosy.raft.sim;
 
-import io.argosy.raft.Member;
 import io.argosy.raft.Membership;
-import io.argosy.raft.OperatorResult;
+import io.argosy.raft.RaftAdminResult;
 import io.argosy.raft.RaftConfig;
+import io.argosy.raft.RaftMember;
 import io.argosy.raft.RaftNode;
 import io.argosy.raft.ReplicaId;
 import io.argosy.raft.storage.FaultyDisk;
@@ -179,7 +179,7 @@ final class Nemesis {
     }
 
     private void changeFlush() {
-        RaftConfig.Flush flush = random.nextInt(3) == 0 ? RaftConfig.Flush.FSYNC : RaftConfig.Flush.ASYNC;
+        RaftConfig.FlushMode flush = random.nextInt(3) == 0 ? RaftConfig.FlushMode.FSYNC : RaftConfig.FlushMode.ASYNC;
         operate(operations -> operations.changeFlush(flush));
     }
 
@@ -381,7 +381,7 @@ final class Nemesis {
         }
     }
 
-    private Member any(List<Member> members) {
+    private RaftMember any(List<RaftMember> members) {
         return members.get(random.nextInt(members.size()));
     }
 
@@ -395,14 +395,14 @@ final class Nemesis {
     private void prioritise() {
         ReplicaId id = anybody().id();
         int priority = random.nextInt(4);
-        operate(operations -> operations.prioritise(id, priority));
+        operate(operations -> operations.setPriority(id, priority));
     }
 
     /** Asks the leader for a change, which it may refuse. */
-    private void operate(Function<RaftNode.Operations, CompletableFuture<OperatorResult>> request) {
+    private void operate(Function<RaftNode.AdminOperations, CompletableFuture<RaftAdminResult>> request) {
         world.anyLeader()
                 .ifPresent(leader -> leader.inProcess(() -> {
-                    CompletableFuture<OperatorResult> unused = request.apply(
+                    CompletableFuture<RaftAdminResult> unused = request.apply(
                                     leader.replica().operations())
                             .whenComplete((result, failure) -> events.after(0, () -> {
                                 if (failure != null) {

@@ -1,21 +1,21 @@
 package io.argosy.raft.sim;
 
-import io.argosy.raft.Entry;
+import io.argosy.raft.LogEntry;
 import io.argosy.raft.Membership;
-import io.argosy.raft.RaftStatus.Damage;
+import io.argosy.raft.RaftStatus.CorruptRange;
 import io.argosy.raft.core.HardState;
 import io.argosy.raft.core.IndexRange;
-import io.argosy.raft.core.RestoredState;
-import io.argosy.raft.core.RestoredState.ConfigAt;
-import io.argosy.raft.core.RestoredState.TermStart;
+import io.argosy.raft.core.RestoredRaftState;
+import io.argosy.raft.core.RestoredRaftState.IndexedMembership;
+import io.argosy.raft.core.RestoredRaftState.TermStart;
 import io.argosy.raft.storage.IncomingSnapshot;
 import io.argosy.raft.storage.LocalStore;
-import io.argosy.raft.storage.LogPatch;
+import io.argosy.raft.storage.LogVerifier;
 import io.argosy.raft.storage.OutgoingSnapshot;
 import io.argosy.raft.storage.RaftLog;
+import io.argosy.raft.storage.ReplacementSegment;
 import io.argosy.raft.storage.ReplicaStore;
 import io.argosy.raft.storage.SnapshotManifest;
-import io.argosy.raft.storage.StoreCheck;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -47,7 +47,7 @@ final class Promised {
 
     private HardState hardState = HardState.INITIAL;
     /** Damage of which its store cannot tell whether it was acknowledged: it lost power in the middle of a batch. */
-    private List<Damage> doubtful = List.of();
+    private List<CorruptRange> doubtful = List.of();
 
     private @Nullable LocalStore store;
 
@@ -73,7 +73,7 @@ final class Promised {
     }
 
     /** As the store has them, up to what is damaged in it. */
-    List<ConfigAt> configs() {
+    List<IndexedMembership> configs() {
         return Objects.requireNonNull(store).log().configs();
     }
 
@@ -81,7 +81,7 @@ final class Promised {
         return !Objects.requireNonNull(store).log().damage().isEmpty();
     }
 
-    List<Entry> read(long fromIndex, int bytesMax) throws IOException {
+    List<LogEntry> read(long fromIndex, int bytesMax) throws IOException {
         return Objects.requireNonNull(store).log().read(fromIndex, bytesMax);
     }
 
@@ -152,7 +152,7 @@ final class Promised {
                     log.lastIndex() >= syncedIndex,
                     node,
                     "R29 log was synced up to " + syncedIndex + " and ends at " + log.lastIndex());
-            for (Damage damage : log.damage()) {
+            for (CorruptRange damage : log.damage()) {
                 // An unfinished batch whose trailer got to the disk before the rest is kept as damaged: whether it was
                 // ever acknowledged cannot be told from here (docs/internals/raft-rules.md, 9, point 2).
                 boolean known = doubtful.stream()
@@ -270,8 +270,8 @@ final class Promised {
         }
 
         @Override
-        public RestoredState restored(long appliedIndex) throws IOException {
-            RestoredState restored = store.restored(appliedIndex);
+        public RestoredRaftState restored(long appliedIndex) throws IOException {
+            RestoredRaftState restored = store.restored(appliedIndex);
             if (log.lastIndex() > lastIndex) {
                 checks.require(
                         node.damageable(), node, "R29 log ends at " + lastIndex + ", applied is " + appliedIndex);
@@ -285,8 +285,8 @@ final class Promised {
         }
 
         @Override
-        public Optional<Membership> founding() {
-            return store.founding();
+        public Optional<Membership> initialMembership() {
+            return store.initialMembership();
         }
 
         @Override
@@ -305,8 +305,8 @@ final class Promised {
         }
 
         @Override
-        public Path snapshotFolder() {
-            return store.snapshotFolder();
+        public Path snapshotDirectory() {
+            return store.snapshotDirectory();
         }
 
         @Override
@@ -332,12 +332,12 @@ final class Promised {
         }
 
         @Override
-        public LogPatch beginPatch(IndexRange range, long prevTerm) throws IOException {
+        public ReplacementSegment beginPatch(IndexRange range, long prevTerm) throws IOException {
             return store.beginPatch(range, prevTerm);
         }
 
         @Override
-        public boolean insert(LogPatch patch) throws IOException {
+        public boolean insert(ReplacementSegment patch) throws IOException {
             boolean prepends = patch.range().to() < store.log().firstIndex();
             boolean[] termsKnown =
                     new boolean[(int) (patch.range().to() - patch.range().from() + 1)];
@@ -362,18 +362,18 @@ final class Promised {
         }
 
         @Override
-        public StoreCheck beginCheck() {
+        public LogVerifier beginCheck() {
             return store.beginCheck();
         }
 
         @Override
-        public List<String> renewSmallFiles(List<String> indexes) throws IOException {
-            return store.renewSmallFiles(indexes);
+        public List<String> repairMetadata(List<String> indexes) throws IOException {
+            return store.repairMetadata(indexes);
         }
 
         @Override
-        public Path checkpointFolder() throws IOException {
-            return store.checkpointFolder();
+        public Path checkpointDirectory() throws IOException {
+            return store.checkpointDirectory();
         }
 
         @Override
@@ -407,7 +407,7 @@ final class Promised {
         }
 
         @Override
-        public List<ConfigAt> configs() {
+        public List<IndexedMembership> configs() {
             return log.configs();
         }
 
@@ -422,9 +422,9 @@ final class Promised {
         }
 
         @Override
-        public void append(List<Entry> entries) throws IOException {
+        public void append(List<LogEntry> entries) throws IOException {
             log.append(entries);
-            for (Entry entry : entries) {
+            for (LogEntry entry : entries) {
                 // What is lost with its term stays where it is until it is repaired; what follows it says nothing of
                 // it.
                 long before = entry.index() - 1;
@@ -487,23 +487,23 @@ final class Promised {
         }
 
         @Override
-        public boolean giveUpSpares() throws IOException {
-            return log.giveUpSpares();
+        public boolean deleteSpares() throws IOException {
+            return log.deleteSpares();
         }
 
         @Override
-        public List<Entry> read(long fromIndex, int bytesMax) throws IOException {
+        public List<LogEntry> read(long fromIndex, int bytesMax) throws IOException {
             return log.read(fromIndex, bytesMax);
         }
 
         @Override
-        public List<Entry> read(long[] indexes, int from, int to, ByteBuffer room) throws IOException {
+        public List<LogEntry> read(long[] indexes, int from, int to, ByteBuffer room) throws IOException {
             return log.read(indexes, from, to, room);
         }
 
         @Override
-        public long indexBehind(long bytes) {
-            return log.indexBehind(bytes);
+        public long indexAfterBytes(long bytes) {
+            return log.indexAfterBytes(bytes);
         }
 
         @Override
@@ -522,8 +522,8 @@ final class Promised {
         }
 
         @Override
-        public boolean isTermKnownInFrontOf(long index) {
-            return log.isTermKnownInFrontOf(index);
+        public boolean isPrevTermKnown(long index) {
+            return log.isPrevTermKnown(index);
         }
 
         @Override
@@ -532,13 +532,13 @@ final class Promised {
         }
 
         @Override
-        public List<Damage> damage() {
+        public List<CorruptRange> damage() {
             return log.damage();
         }
 
         @Override
-        public List<String> worn() {
-            return log.worn();
+        public List<String> degradedFiles() {
+            return log.degradedFiles();
         }
 
         @Override

@@ -1,19 +1,19 @@
 package io.argosy.raft.sim;
 
-import io.argosy.raft.Entry;
 import io.argosy.raft.EntryType;
-import io.argosy.raft.Member;
+import io.argosy.raft.LogEntry;
 import io.argosy.raft.Membership;
+import io.argosy.raft.RaftMember;
+import io.argosy.raft.RaftRole;
 import io.argosy.raft.ReplicaId;
-import io.argosy.raft.Role;
-import io.argosy.raft.core.CoreConfig;
-import io.argosy.raft.core.Effects;
-import io.argosy.raft.core.Effects.Outbound;
 import io.argosy.raft.core.HardState;
 import io.argosy.raft.core.RaftCore;
-import io.argosy.raft.core.RestoredState;
-import io.argosy.raft.core.RestoredState.ConfigAt;
-import io.argosy.raft.core.RestoredState.TermStart;
+import io.argosy.raft.core.RaftCoreConfig;
+import io.argosy.raft.core.RaftOutput;
+import io.argosy.raft.core.RaftOutput.OutboundMessage;
+import io.argosy.raft.core.RestoredRaftState;
+import io.argosy.raft.core.RestoredRaftState.IndexedMembership;
+import io.argosy.raft.core.RestoredRaftState.TermStart;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,13 +34,13 @@ final class ReplicationRate {
     private long nowNanos;
 
     private ReplicationRate() {
-        List<Member> voters = new ArrayList<>();
+        List<RaftMember> voters = new ArrayList<>();
         for (int i = 1; i <= 3; i++) {
-            voters.add(new Member(new ReplicaId(i), new UUID(7, i)));
+            voters.add(new RaftMember(new ReplicaId(i), new UUID(7, i)));
         }
         Membership group = new Membership(new UUID(1, 1), voters);
         for (int i = 0; i < 3; i++) {
-            CoreConfig config = new CoreConfig(
+            RaftCoreConfig config = new RaftCoreConfig(
                     voters.get(i).id(),
                     voters.get(i).storeUuid(),
                     50 * MILLI,
@@ -50,8 +50,14 @@ final class ReplicationRate {
                     8 << 20,
                     256L << 20,
                     64L << 20);
-            RestoredState restored = new RestoredState(
-                    HardState.INITIAL, List.of(new ConfigAt(1, group)), 1, 1, List.of(new TermStart(0, 0)), 1, true);
+            RestoredRaftState restored = new RestoredRaftState(
+                    HardState.INITIAL,
+                    List.of(new IndexedMembership(1, group)),
+                    1,
+                    1,
+                    List.of(new TermStart(0, 0)),
+                    1,
+                    true);
             cores[i] = new RaftCore(config, restored, new SplittableRandom(i), 0);
         }
         for (int a = 0; a < 3; a++) {
@@ -61,7 +67,7 @@ final class ReplicationRate {
                 }
             }
         }
-        while (cores[0].role() != Role.LEADER) {
+        while (cores[0].role() != RaftRole.LEADER) {
             nowNanos += 10 * MILLI;
             cores[0].tick(nowNanos);
             exchange();
@@ -81,10 +87,11 @@ final class ReplicationRate {
 
     private void replicate(int entries, int batch) {
         ByteBuffer payload = ByteBuffer.allocate(100).asReadOnlyBuffer();
-        int crc = Entry.crcOf(payload);
+        int crc = LogEntry.crcOf(payload);
         for (int i = 0; i < entries; i += batch) {
             for (int j = 0; j < batch; j++) {
-                if (!(cores[0].propose(EntryType.COMMAND, payload, crc) instanceof RaftCore.Proposed.Accepted)) {
+                if (!(cores[0].propose(EntryType.COMMAND, payload, crc)
+                        instanceof RaftCore.ProposalDecision.Accepted)) {
                     throw new AssertionError("refused");
                 }
             }
@@ -108,10 +115,10 @@ final class ReplicationRate {
         }
     }
 
-    private void perform(int i, Effects effects) {
+    private void perform(int i, RaftOutput effects) {
         send(i, effects.sendNow());
         if (effects.persist().isPresent()) {
-            Effects.Persist persist = effects.persist().get();
+            RaftOutput.PersistRequest persist = effects.persist().get();
             cores[i].persisted(persist.sequence());
             send(i, persist.sendAfterDurable());
         }
@@ -121,8 +128,8 @@ final class ReplicationRate {
         }
     }
 
-    private void send(int from, List<Outbound> messages) {
-        for (Outbound outbound : messages) {
+    private void send(int from, List<OutboundMessage> messages) {
+        for (OutboundMessage outbound : messages) {
             cores[outbound.to().value() - 1].receive(new ReplicaId(from + 1), outbound.message(), nowNanos);
         }
     }

@@ -1,21 +1,21 @@
 package io.argosy.raft.sim;
 
-import io.argosy.raft.Entry;
-import io.argosy.raft.Member;
+import io.argosy.raft.LogEntry;
 import io.argosy.raft.Membership;
+import io.argosy.raft.RaftMember;
+import io.argosy.raft.RaftRole;
 import io.argosy.raft.RaftStatus.PeerStatus;
 import io.argosy.raft.ReplicaId;
-import io.argosy.raft.Role;
 import io.argosy.raft.core.HardState;
-import io.argosy.raft.core.Message;
-import io.argosy.raft.core.Message.AppendRequest;
-import io.argosy.raft.core.Message.AppendResponse;
-import io.argosy.raft.core.Message.Heartbeat;
-import io.argosy.raft.core.Message.HeartbeatResponse;
-import io.argosy.raft.core.Message.VoteRequest;
-import io.argosy.raft.core.Message.VoteResponse;
 import io.argosy.raft.core.RaftCore;
-import io.argosy.raft.core.RestoredState.ConfigAt;
+import io.argosy.raft.core.RaftMessage;
+import io.argosy.raft.core.RaftMessage.AppendRequest;
+import io.argosy.raft.core.RaftMessage.AppendResponse;
+import io.argosy.raft.core.RaftMessage.Heartbeat;
+import io.argosy.raft.core.RaftMessage.HeartbeatResponse;
+import io.argosy.raft.core.RaftMessage.VoteRequest;
+import io.argosy.raft.core.RaftMessage.VoteResponse;
+import io.argosy.raft.core.RestoredRaftState.IndexedMembership;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -121,7 +121,7 @@ final class Rules {
         }
 
         @Override
-        void appended(SimulatedNode node, Entry entry, long prevTerm) {
+        void appended(SimulatedNode node, LogEntry entry, long prevTerm) {
             Seen now = new Seen(entry.payloadCrc(), prevTerm);
             long slot = entry.term() << 32 | entry.index();
             Seen before = seen.get(slot);
@@ -179,7 +179,7 @@ final class Rules {
         void turned(SimulatedNode node) {
             int i = node.position();
             RaftCore core = node.core();
-            long leading = core.role() == Role.LEADER ? core.term() : 0;
+            long leading = core.role() == RaftRole.LEADER ? core.term() : 0;
             if (leading != 0 && leading == ledTerm[i] && core.lastIndex() < lastIndex[i]) {
                 throw checks.violated(node, "E5 leader's log shrank from " + lastIndex[i]);
             }
@@ -226,7 +226,7 @@ final class Rules {
 
         private int holders(Membership membership, long index, long term) {
             int holders = 0;
-            for (Member voter : membership.voters()) {
+            for (RaftMember voter : membership.voters()) {
                 if (world.node(voter.id()).heldOnce(index, term)) {
                     holders++;
                 }
@@ -246,7 +246,7 @@ final class Rules {
         }
 
         @Override
-        void sent(SimulatedNode node, ReplicaId to, Message message) {
+        void sent(SimulatedNode node, ReplicaId to, RaftMessage message) {
             if (message instanceof VoteRequest m && !m.preVote()) {
                 vote(node, m.term(), node.id());
             } else if (message instanceof VoteResponse m && !m.preVote() && m.granted()) {
@@ -340,7 +340,7 @@ final class Rules {
         }
 
         @Override
-        void sent(SimulatedNode node, ReplicaId to, Message message) {
+        void sent(SimulatedNode node, ReplicaId to, RaftMessage message) {
             if (message instanceof AppendResponse m && !m.rejected()) {
                 if (node.promised().hardState().term() == m.term()
                         && m.index() > node.promised().syncedIndex()) {
@@ -372,7 +372,7 @@ final class Rules {
         void elected(SimulatedNode node) {
             int count = 0;
             Membership membership = node.membership().orElseThrow();
-            for (Member member : membership.voters()) {
+            for (RaftMember member : membership.voters()) {
                 SimulatedNode voter = world.node(member.id());
                 ReplicaId candidate = voter == node
                         ? voter.promised()
@@ -418,7 +418,7 @@ final class Rules {
             int i = node.position();
             RaftCore core = node.core();
             if (core.commitIndex() > commits[i]) {
-                if (core.role() == Role.LEADER && node.termAt(core.commitIndex()) != core.term()) {
+                if (core.role() == RaftRole.LEADER && node.termAt(core.commitIndex()) != core.term()) {
                     throw checks.violated(
                             node,
                             "R14 leader of term " + core.term() + " committed " + core.commitIndex() + " of term "
@@ -445,7 +445,7 @@ final class Rules {
         @Override
         void turned(SimulatedNode node) {
             RaftCore core = node.core();
-            if (core.role() != Role.LEADER || core.term() < checks.highestLeaderTerm()) {
+            if (core.role() != RaftRole.LEADER || core.term() < checks.highestLeaderTerm()) {
                 return;
             }
             for (PeerStatus peer : core.peers()) {
@@ -476,7 +476,7 @@ final class Rules {
         }
 
         @Override
-        void sent(SimulatedNode node, ReplicaId to, Message message) {
+        void sent(SimulatedNode node, ReplicaId to, RaftMessage message) {
             boolean leaders = message instanceof AppendRequest || message instanceof Heartbeat;
             if (leaders && message.term() != node.ledTerm() && node.core().term() != message.term()) {
                 throw checks.violated(node, "R11 sends " + message + " but leads no such term");
@@ -505,11 +505,11 @@ final class Rules {
         void turned(SimulatedNode node) {
             int i = node.position();
             RaftCore core = node.core();
-            Optional<ConfigAt> now = core.membership();
-            long index = now.map(ConfigAt::index).orElse(0L);
+            Optional<IndexedMembership> now = core.membership();
+            long index = now.map(IndexedMembership::index).orElse(0L);
             if (index != indexes[i]
                     && last.get(i).isPresent()
-                    && core.role() == Role.LEADER
+                    && core.role() == RaftRole.LEADER
                     && node.termAt(index) == core.term()) {
                 long commit = core.commitIndex();
                 if (node.termAt(commit) != core.term()) {
@@ -523,15 +523,15 @@ final class Rules {
                 }
             }
             indexes[i] = index;
-            last.set(i, now.map(ConfigAt::membership));
+            last.set(i, now.map(IndexedMembership::membership));
         }
 
         private static int changed(Membership before, Membership after) {
             int count = 0;
-            for (Member voter : before.voters()) {
+            for (RaftMember voter : before.voters()) {
                 count += after.voter(voter.id()).isEmpty() ? 1 : 0;
             }
-            for (Member voter : after.voters()) {
+            for (RaftMember voter : after.voters()) {
                 count += before.voter(voter.id()).isEmpty() ? 1 : 0;
             }
             return count;
@@ -547,7 +547,7 @@ final class Rules {
         }
 
         @Override
-        void sent(SimulatedNode node, ReplicaId to, Message message) {
+        void sent(SimulatedNode node, ReplicaId to, RaftMessage message) {
             if (node.core().membership().isEmpty()
                     || (node.isStranger() && node.membership().isPresent())) {
                 throw checks.violated(node, "E13 is a stranger and sends " + message);
@@ -567,14 +567,14 @@ final class Rules {
         /** A voter. Also a replica that was removed, until it knows that the removal is committed (R50). */
         private static boolean mayLead(SimulatedNode node) {
             RaftCore core = node.core();
-            Optional<ConfigAt> now = core.membership();
+            Optional<IndexedMembership> now = core.membership();
             return isVoter(now, node)
                     || (now.isPresent()
                             && now.get().index() > core.commitIndex()
                             && isVoter(core.membershipAt(now.get().index() - 1), node));
         }
 
-        private static boolean isVoter(Optional<ConfigAt> config, SimulatedNode node) {
+        private static boolean isVoter(Optional<IndexedMembership> config, SimulatedNode node) {
             return config.filter(c -> c.membership().voter(node.id()).isPresent())
                     .isPresent();
         }
@@ -591,15 +591,15 @@ final class Rules {
         @Override
         void turned(SimulatedNode node) {
             RaftCore core = node.core();
-            if (core.installing() || !core.isWhole()) {
+            if (core.installing() || !core.isIntact()) {
                 return;
             }
             long index = Math.min(core.commitIndex(), core.durableIndex());
-            Optional<ConfigAt> committed = checks.membershipAt(index);
+            Optional<IndexedMembership> committed = checks.membershipAt(index);
             requireAtLeast(node, committed, core.membershipAt(index), "knows");
             if (!node.promised().isDamaged()) {
-                List<ConfigAt> onDisk = node.promised().configs();
-                Optional<ConfigAt> newest = newestUpTo(index, onDisk);
+                List<IndexedMembership> onDisk = node.promised().configs();
+                Optional<IndexedMembership> newest = newestUpTo(index, onDisk);
                 requireAtLeast(node, committed, newest, "stores");
                 requireAtLeast(
                         node,
@@ -609,7 +609,7 @@ final class Rules {
             }
         }
 
-        private static Optional<ConfigAt> newestUpTo(long index, List<ConfigAt> configs) {
+        private static Optional<IndexedMembership> newestUpTo(long index, List<IndexedMembership> configs) {
             for (int i = configs.size() - 1; i >= 0; i--) {
                 if (configs.get(i).index() <= index) {
                     return Optional.of(configs.get(i));
@@ -619,7 +619,10 @@ final class Rules {
         }
 
         private void requireAtLeast(
-                SimulatedNode node, Optional<ConfigAt> expected, Optional<ConfigAt> actual, String verb) {
+                SimulatedNode node,
+                Optional<IndexedMembership> expected,
+                Optional<IndexedMembership> actual,
+                String verb) {
             if (expected.isPresent()
                     && (actual.isEmpty()
                             || actual.get().index() < expected.get().index()
@@ -638,7 +641,7 @@ final class Rules {
         }
 
         @Override
-        void applied(SimulatedNode node, Entry entry) {
+        void applied(SimulatedNode node, LogEntry entry) {
             if (!node.promised().holds(entry.index(), entry.term())) {
                 throw checks.violated(node, "R41 applied " + entry + " before it was durable here");
             }

@@ -1,12 +1,12 @@
 package io.argosy.raft.sim;
 
-import io.argosy.raft.Member;
 import io.argosy.raft.Membership;
 import io.argosy.raft.MembershipChange;
+import io.argosy.raft.RaftMember;
 import io.argosy.raft.ReplicaId;
-import io.argosy.raft.core.CoreConfig;
-import io.argosy.raft.core.Effects.Outbound;
-import io.argosy.raft.core.Message;
+import io.argosy.raft.core.RaftCoreConfig;
+import io.argosy.raft.core.RaftMessage;
+import io.argosy.raft.core.RaftOutput.OutboundMessage;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -41,7 +41,7 @@ public final class SimulatedCluster {
         this.seed = seed;
         this.founders = voterCount;
         this.random = new SplittableRandom(seed);
-        List<Member> voters = new ArrayList<>();
+        List<RaftMember> voters = new ArrayList<>();
         int size = voterCount + spares;
         for (int i = 1; i <= voterCount; i++) {
             voters.add(memberOf(new ReplicaId(i)));
@@ -65,13 +65,13 @@ public final class SimulatedCluster {
         return new SimulatedCluster(voters, spares, seed);
     }
 
-    static Member memberOf(ReplicaId id) {
-        return new Member(id, new UUID(7, id.value()));
+    static RaftMember memberOf(ReplicaId id) {
+        return new RaftMember(id, new UUID(7, id.value()));
     }
 
     /** Small bounds, so that windows fill and followers need the disk. */
-    private static CoreConfig configOf(ReplicaId self) {
-        return new CoreConfig(
+    private static RaftCoreConfig configOf(ReplicaId self) {
+        return new RaftCoreConfig(
                 self, new UUID(7, self.value()), 50 * MILLI, 300 * MILLI, 600 * MILLI, 1_000, 4_000, 8_000, 3_000);
     }
 
@@ -247,7 +247,7 @@ public final class SimulatedCluster {
         return what < 9 && mayGo > 0
                 ? new MembershipChange.Remove(
                         now.voters().get(random.nextInt(now.voters().size())).id())
-                : new MembershipChange.Prioritise(
+                : new MembershipChange.SetPriority(
                         now.voters().get(random.nextInt(now.voters().size())).id(), 90 + random.nextInt(20));
     }
 
@@ -364,19 +364,19 @@ public final class SimulatedCluster {
         return fsyncNanos;
     }
 
-    void send(SimulatedReplica from, Outbound outbound) {
-        Message message = outbound.message();
+    void send(SimulatedReplica from, OutboundMessage outbound) {
+        RaftMessage message = outbound.message();
         invariants.sent(from, outbound.to(), message);
         trace(from.position() * 31L + outbound.to().value(), message.term());
         trace(message.getClass().getSimpleName().hashCode(), detail(message));
         network.send(from, replicas.get(outbound.to().value() - 1), message);
     }
 
-    private static long detail(Message message) {
-        if (message instanceof Message.AppendRequest m) {
+    private static long detail(RaftMessage message) {
+        if (message instanceof RaftMessage.AppendRequest m) {
             return m.prevIndex() * 31 + m.entries().size() + m.commitIndex();
         }
-        if (message instanceof Message.AppendResponse m) {
+        if (message instanceof RaftMessage.AppendResponse m) {
             return m.index();
         }
         return 0;

@@ -1,13 +1,13 @@
 package io.argosy.raft.sim;
 
-import io.argosy.raft.Entry;
 import io.argosy.raft.EntryType;
+import io.argosy.raft.LogEntry;
 import io.argosy.raft.Membership;
-import io.argosy.raft.core.Effects.Persist;
 import io.argosy.raft.core.HardState;
-import io.argosy.raft.core.RestoredState;
-import io.argosy.raft.core.RestoredState.ConfigAt;
-import io.argosy.raft.core.RestoredState.TermStart;
+import io.argosy.raft.core.RaftOutput.PersistRequest;
+import io.argosy.raft.core.RestoredRaftState;
+import io.argosy.raft.core.RestoredRaftState.IndexedMembership;
+import io.argosy.raft.core.RestoredRaftState.TermStart;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.random.RandomGenerator;
@@ -15,13 +15,13 @@ import java.util.random.RandomGenerator;
 /** What survives a crash of one replica. Trimmed entries are kept aside so that checks can still compare them. */
 final class SimulatedDisk {
 
-    private final ArrayList<Entry> entries = new ArrayList<>();
+    private final ArrayList<LogEntry> entries = new ArrayList<>();
     private HardState hardState = HardState.INITIAL;
     private long firstIndex = 1;
     private long flushedAppliedIndex = 1;
 
     SimulatedDisk(Membership membership) {
-        entries.add(Entry.of(1, 0, EntryType.CONFIG, membership.encode()));
+        entries.add(LogEntry.of(1, 0, EntryType.CONFIG, membership.encode()));
     }
 
     HardState hardState() {
@@ -36,7 +36,7 @@ final class SimulatedDisk {
         return firstIndex;
     }
 
-    Entry get(long index) {
+    LogEntry get(long index) {
         return entries.get((int) index - 1);
     }
 
@@ -44,18 +44,18 @@ final class SimulatedDisk {
         return index <= lastIndex() && get(index).term() == term;
     }
 
-    List<Entry> copyOfEntries() {
+    List<LogEntry> copyOfEntries() {
         return new ArrayList<>(entries);
     }
 
-    void write(Persist persist) {
+    void write(PersistRequest persist) {
         persist.hardState().ifPresent(state -> hardState = state);
         persist.truncateFrom().ifPresent(this::truncate);
         entries.addAll(persist.entries());
     }
 
     /** A crash in the middle: parts of a request may have reached the disk, in its order. */
-    void writeTorn(Persist persist, RandomGenerator random) {
+    void writeTorn(PersistRequest persist, RandomGenerator random) {
         if (random.nextInt(4) == 0) {
             return;
         }
@@ -88,8 +88,8 @@ final class SimulatedDisk {
         return flushedAppliedIndex;
     }
 
-    List<Entry> read(long fromIndex, int bytesMax) {
-        List<Entry> read = new ArrayList<>();
+    List<LogEntry> read(long fromIndex, int bytesMax) {
+        List<LogEntry> read = new ArrayList<>();
         long bytes = 0;
         for (long i = fromIndex; i <= lastIndex() && i >= firstIndex; i++) {
             bytes += get(i).frameBytes();
@@ -101,11 +101,11 @@ final class SimulatedDisk {
         return read;
     }
 
-    RestoredState restore(boolean electable) {
-        List<ConfigAt> configs = new ArrayList<>();
-        for (Entry entry : entries) {
+    RestoredRaftState restore(boolean electable) {
+        List<IndexedMembership> configs = new ArrayList<>();
+        for (LogEntry entry : entries) {
             if (entry.type() == EntryType.CONFIG) {
-                configs.add(new ConfigAt(entry.index(), Membership.decode(entry.payload())));
+                configs.add(new IndexedMembership(entry.index(), Membership.decode(entry.payload())));
             }
         }
         List<TermStart> terms = new ArrayList<>();
@@ -116,6 +116,7 @@ final class SimulatedDisk {
                 terms.add(new TermStart(i, get(i).term()));
             }
         }
-        return new RestoredState(hardState, configs, firstIndex, lastIndex(), terms, flushedAppliedIndex, electable);
+        return new RestoredRaftState(
+                hardState, configs, firstIndex, lastIndex(), terms, flushedAppliedIndex, electable);
     }
 }

@@ -1,6 +1,6 @@
 package io.argosy.raft.sim;
 
-import io.argosy.raft.core.Message;
+import io.argosy.raft.core.RaftMessage;
 import java.util.Arrays;
 import java.util.random.RandomGenerator;
 
@@ -84,7 +84,7 @@ final class SimulatedNetwork {
         }
     }
 
-    void send(SimulatedReplica from, SimulatedReplica to, Message message) {
+    void send(SimulatedReplica from, SimulatedReplica to, RaftMessage message) {
         if (cut[from.position()][to.position()] || random.nextDouble() < quality.lossRate()) {
             return;
         }

@@ -1,22 +1,22 @@
 package io.argosy.raft.sim;
 
-import io.argosy.raft.Entry;
+import io.argosy.raft.LogEntry;
 import io.argosy.raft.Membership;
 import io.argosy.raft.RaftConfig;
+import io.argosy.raft.RaftRole;
 import io.argosy.raft.RaftStatus;
-import io.argosy.raft.RaftStatus.Damage;
+import io.argosy.raft.RaftStatus.CorruptRange;
 import io.argosy.raft.ReplicaId;
-import io.argosy.raft.Role;
 import io.argosy.raft.RoleChange;
 import io.argosy.raft.ScrubStatus;
 import io.argosy.raft.StateMachine;
 import io.argosy.raft.core.RaftCore;
-import io.argosy.raft.core.RestoredState.ConfigAt;
-import io.argosy.raft.node.FailureHook;
+import io.argosy.raft.core.RestoredRaftState.IndexedMembership;
+import io.argosy.raft.node.FatalErrorHandler;
+import io.argosy.raft.node.RaftEnvironment;
 import io.argosy.raft.node.SteppedReplica;
 import io.argosy.raft.node.SteppedReplica.Wakes;
-import io.argosy.raft.node.Surroundings;
-import io.argosy.raft.storage.DamagedStoreException;
+import io.argosy.raft.storage.CorruptStoreException;
 import io.argosy.raft.storage.FaultyDisk;
 import io.argosy.raft.storage.LocalStore;
 import io.argosy.raft.storage.ReplicaStore;
@@ -118,7 +118,7 @@ public final class SimulatedNode {
     }
 
     public boolean leads() {
-        return life != null && core().role() == Role.LEADER;
+        return life != null && core().role() == RaftRole.LEADER;
     }
 
     public SteppedReplica replica() {
@@ -169,7 +169,7 @@ public final class SimulatedNode {
     boolean isStranger() {
         return membership
                 .filter(m ->
-                        storeUuid.filter(uuid -> !m.givesToAnother(id(), uuid)).isPresent())
+                        storeUuid.filter(uuid -> !m.hasOtherStore(id(), uuid)).isPresent())
                 .isEmpty();
     }
 
@@ -220,7 +220,7 @@ public final class SimulatedNode {
 
     /** Term of an entry in this replica's log as it stands in memory. */
     long termAt(long index) {
-        return core().cached(index).map(Entry::term).orElseGet(() -> promised.termAt(index));
+        return core().cached(index).map(LogEntry::term).orElseGet(() -> promised.termAt(index));
     }
 
     int incarnation() {
@@ -258,9 +258,9 @@ public final class SimulatedNode {
                     watched,
                     begun,
                     world.wires().transport(this),
-                    new Surroundings(begun, random.split(), this::uuid, Thread::new, begun),
+                    new RaftEnvironment(begun, random.split(), this::uuid, Thread::new, begun),
                     begun.wakes());
-        } catch (DamagedStoreException e) {
+        } catch (CorruptStoreException e) {
             if (!damageable) {
                 throw world.checks().violated(this, "R3 refuses to start: " + e.getMessage());
             }
@@ -409,7 +409,7 @@ public final class SimulatedNode {
     }
 
     /** The process from start to death. */
-    private final class Life implements FailureHook, StateMachine, LongSupplier {
+    private final class Life implements FatalErrorHandler, StateMachine, LongSupplier {
         private final int number;
         private final SteppedLane loop = new SteppedLane("loop", this::stepLoop, () -> true);
         private final SteppedLane writer = new SteppedLane("log-writer", this::stepWriter, this::writerHasWork);
@@ -501,7 +501,7 @@ public final class SimulatedNode {
                         if (!errorInjected && !disk.powerLost()) {
                             throw new Violation("maintaining the store of replica " + id(), e);
                         }
-                        failed(FailureHook.DISK_FAILED, e);
+                        failed(FatalErrorHandler.DISK_FAILED, e);
                     }
                 });
             }
@@ -535,8 +535,8 @@ public final class SimulatedNode {
             long wait = replica.stepLoop(world.swarm().has(FaultClass.REST));
             if (!ended) {
                 RaftCore core = replica.core();
-                membership = core.membership().map(ConfigAt::membership);
-                world.trace().mix(position + (core.role() == Role.LEADER ? 10 : 0) + core.term() * 100L);
+                membership = core.membership().map(IndexedMembership::membership);
+                world.trace().mix(position + (core.role() == RaftRole.LEADER ? 10 : 0) + core.term() * 100L);
                 world.trace().mix(core.lastIndex() << 40 ^ core.durableIndex() << 20 ^ core.commitIndex());
                 world.checks().turned(SimulatedNode.this);
             }
@@ -605,7 +605,7 @@ public final class SimulatedNode {
                 world.restartLater(SimulatedNode.this);
                 return;
             }
-            if (exitCode != FailureHook.DISK_FAILED || !errorInjected) {
+            if (exitCode != FatalErrorHandler.DISK_FAILED || !errorInjected) {
                 throw new Violation("replica " + id() + " stopped itself: " + cause + "; " + world.describe(), cause);
             }
             world.counts().diskErrorsHit++;
@@ -624,8 +624,8 @@ public final class SimulatedNode {
         }
 
         @Override
-        public void apply(List<Entry> entries) {
-            for (Entry entry : entries) {
+        public void apply(List<LogEntry> entries) {
+            for (LogEntry entry : entries) {
                 world.checks().applied(SimulatedNode.this, entry);
             }
             machine.apply(entries);
@@ -791,10 +791,10 @@ public final class SimulatedNode {
      */
     private long comparableFrom() {
         long from = world.repairableFrom(this);
-        List<Damage> damage = replica().status().damage();
+        List<CorruptRange> damage = replica().status().damage();
         Set<String> waiting = damage.stream()
                 .filter(d -> world.anyBroken() && d.fromIndex() < from)
-                .map(Damage::file)
+                .map(CorruptRange::file)
                 .collect(Collectors.toSet());
         return damage.stream()
                 .filter(d -> waiting.contains(d.file()))
@@ -807,7 +807,7 @@ public final class SimulatedNode {
         long index = Math.max(replica().status().firstIndex(), comparableFrom());
         try {
             while (index <= appliedIndex()) {
-                for (Entry entry : promised.read(index, 1 << 20)) {
+                for (LogEntry entry : promised.read(index, 1 << 20)) {
                     if (entry.index() <= world.checks().committedIndex()) {
                         world.checks().shown(this, entry, "the log in the end");
                     }

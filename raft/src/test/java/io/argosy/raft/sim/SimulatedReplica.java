@@ -1,18 +1,18 @@
 package io.argosy.raft.sim;
 
-import io.argosy.raft.Entry;
 import io.argosy.raft.EntryType;
+import io.argosy.raft.LogEntry;
 import io.argosy.raft.MembershipChange;
+import io.argosy.raft.RaftRole;
 import io.argosy.raft.ReplicaId;
-import io.argosy.raft.Role;
-import io.argosy.raft.core.CoreConfig;
-import io.argosy.raft.core.Effects;
-import io.argosy.raft.core.Effects.LogRead;
-import io.argosy.raft.core.Effects.Outbound;
-import io.argosy.raft.core.Effects.Persist;
-import io.argosy.raft.core.Effects.ReadReady;
-import io.argosy.raft.core.Message;
 import io.argosy.raft.core.RaftCore;
+import io.argosy.raft.core.RaftCoreConfig;
+import io.argosy.raft.core.RaftMessage;
+import io.argosy.raft.core.RaftOutput;
+import io.argosy.raft.core.RaftOutput.LogRead;
+import io.argosy.raft.core.RaftOutput.OutboundMessage;
+import io.argosy.raft.core.RaftOutput.PersistRequest;
+import io.argosy.raft.core.RaftOutput.ReadReady;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -32,7 +32,7 @@ public final class SimulatedReplica {
     private final SplittableRandom random;
     private final int position;
     private final ReplicaId id;
-    private final CoreConfig config;
+    private final RaftCoreConfig config;
     private final SimulatedDisk disk;
     /** Replicas don't share a clock. */
     private final long clockOffsetNanos;
@@ -44,19 +44,19 @@ public final class SimulatedReplica {
     private boolean turnDue;
     private final ArrayDeque<Consumer<RaftCore>> held = new ArrayDeque<>();
 
-    private final ArrayDeque<Persist> lane = new ArrayDeque<>();
-    private List<Persist> syncing = List.of();
+    private final ArrayDeque<PersistRequest> lane = new ArrayDeque<>();
+    private List<PersistRequest> syncing = List.of();
     private long syncStartedNanos;
     private long diskStallUntilNanos;
 
     /** The log as the driver wrote or is about to write it. */
-    private List<Entry> written = new ArrayList<>();
+    private List<LogEntry> written = new ArrayList<>();
 
     private long appliedIndex;
     private long nextReadContext;
 
     SimulatedReplica(
-            SimulatedCluster cluster, EventQueue events, SplittableRandom random, int position, CoreConfig config) {
+            SimulatedCluster cluster, EventQueue events, SplittableRandom random, int position, RaftCoreConfig config) {
         this.cluster = cluster;
         this.events = events;
         this.random = random;
@@ -79,7 +79,7 @@ public final class SimulatedReplica {
         return disk;
     }
 
-    List<Entry> written() {
+    List<LogEntry> written() {
         return written;
     }
 
@@ -92,7 +92,7 @@ public final class SimulatedReplica {
     }
 
     public boolean leads() {
-        return core != null && core.role() == Role.LEADER;
+        return core != null && core.role() == RaftRole.LEADER;
     }
 
     /** The running core. */
@@ -174,7 +174,7 @@ public final class SimulatedReplica {
 
     // ------------------------------------------------------------------------------------------------- inputs
 
-    void receive(ReplicaId from, Message message) {
+    void receive(ReplicaId from, RaftMessage message) {
         input(c -> c.receive(from, message, clock()));
     }
 
@@ -205,7 +205,7 @@ public final class SimulatedReplica {
     void propose(long number, int payloadBytes) {
         input(c -> {
             ByteBuffer payload = ByteBuffer.allocate(8 + payloadBytes).putLong(0, number);
-            c.propose(EntryType.COMMAND, payload, Entry.crcOf(payload));
+            c.propose(EntryType.COMMAND, payload, LogEntry.crcOf(payload));
         });
     }
 
@@ -276,9 +276,9 @@ public final class SimulatedReplica {
         if (!running.hasEffects()) {
             return;
         }
-        Effects effects = running.takeEffects();
+        RaftOutput effects = running.takeEffects();
         effects.persist().ifPresent(this::enqueue);
-        for (Outbound outbound : effects.sendNow()) {
+        for (OutboundMessage outbound : effects.sendNow()) {
             cluster.send(this, outbound);
         }
         apply(effects.commitIndex());
@@ -294,7 +294,7 @@ public final class SimulatedReplica {
         cluster.invariants().turned(this);
     }
 
-    private void enqueue(Persist persist) {
+    private void enqueue(PersistRequest persist) {
         cluster.invariants().persisting(this, persist);
         persist.truncateFrom()
                 .ifPresent(index ->
@@ -329,12 +329,12 @@ public final class SimulatedReplica {
     }
 
     private void finishSync(RaftCore running) {
-        List<Persist> done = syncing;
+        List<PersistRequest> done = syncing;
         syncing = List.of();
-        for (Persist persist : done) {
+        for (PersistRequest persist : done) {
             disk.write(persist);
             running.persisted(persist.sequence());
-            for (Outbound outbound : persist.sendAfterDurable()) {
+            for (OutboundMessage outbound : persist.sendAfterDurable()) {
                 cluster.send(this, outbound);
             }
         }
@@ -358,7 +358,8 @@ public final class SimulatedReplica {
 
     private void readLog(LogRead read) {
         int mine = incarnation;
-        List<Entry> entries = cluster.readFails() ? List.<Entry>of() : disk.read(read.fromIndex(), read.bytesMax());
+        List<LogEntry> entries =
+                cluster.readFails() ? List.<LogEntry>of() : disk.read(read.fromIndex(), read.bytesMax());
         events.after(random.nextLong(cluster.fsyncNanos()), () -> {
             if (mine == incarnation) {
                 input(c -> c.logRead(read.peer(), read.session(), entries));

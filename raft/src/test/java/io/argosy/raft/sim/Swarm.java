@@ -56,8 +56,8 @@ final class Swarm {
     final int damageable;
     final double driftMax;
 
-    final RaftConfig.Limits limits;
-    final RaftConfig.Storage storage;
+    final RaftConfig.ReplicationLimits limits;
+    final RaftConfig.StorageConfig storage;
 
     /** Everything is drawn, whatever the plan overrules: all else stays as it is. */
     Swarm(SplittableRandom random, Plan plan) {
@@ -92,7 +92,7 @@ final class Swarm {
         driftMax = 0.01;
 
         boolean small = random.nextBoolean();
-        limits = new RaftConfig.Limits(
+        limits = new RaftConfig.ReplicationLimits(
                 small ? 2_000 : 1 << 20,
                 small ? 8_000 : 8 << 20,
                 small ? 40_000 : 256L << 20,
@@ -123,12 +123,12 @@ final class Swarm {
                 && !without.contains(FaultClass.ASYNC)) {
             faults.add(FaultClass.ASYNC);
         }
-        storage = new RaftConfig.Storage(
-                faults.contains(FaultClass.ASYNC) ? RaftConfig.Flush.ASYNC : RaftConfig.Flush.FSYNC,
+        storage = new RaftConfig.StorageConfig(
+                faults.contains(FaultClass.ASYNC) ? RaftConfig.FlushMode.ASYNC : RaftConfig.FlushMode.FSYNC,
                 trims ? Math.min(segmentBytes, 32 << 10) : segmentBytes,
                 1L << 40,
                 // The others read their logs once, soon after each start.
-                damageable > 0 ? new RaftConfig.Scrub(scrubInterval, 1 << 20) : RaftConfig.Scrub.NEVER);
+                damageable > 0 ? new RaftConfig.ScrubConfig(scrubInterval, 1 << 20) : RaftConfig.ScrubConfig.NEVER);
         if (random.nextInt(4) > 0 && !without.contains(FaultClass.REST)) {
             faults.add(FaultClass.REST);
         }
@@ -166,8 +166,9 @@ final class Swarm {
         downMeanNanos = 1_000 * MILLI;
         damageable = 0;
         driftMax = 0;
-        limits = RaftConfig.Limits.DEFAULT;
-        storage = new RaftConfig.Storage(RaftConfig.Flush.FSYNC, 1 << 20, 1L << 40, RaftConfig.Scrub.NEVER);
+        limits = RaftConfig.ReplicationLimits.DEFAULT;
+        storage = new RaftConfig.StorageConfig(
+                RaftConfig.FlushMode.FSYNC, 1 << 20, 1L << 40, RaftConfig.ScrubConfig.NEVER);
     }
 
     boolean scrubs() {

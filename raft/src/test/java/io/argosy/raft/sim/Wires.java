@@ -1,13 +1,13 @@
 package io.argosy.raft.sim;
 
-import io.argosy.raft.Member;
 import io.argosy.raft.Membership;
+import io.argosy.raft.RaftMember;
 import io.argosy.raft.ReplicaId;
-import io.argosy.raft.core.Message;
-import io.argosy.raft.core.Message.AppendRequest;
-import io.argosy.raft.core.Message.AppendResponse;
-import io.argosy.raft.transport.Bulk;
+import io.argosy.raft.core.RaftMessage;
+import io.argosy.raft.core.RaftMessage.AppendRequest;
+import io.argosy.raft.core.RaftMessage.AppendResponse;
 import io.argosy.raft.transport.BulkOnTheWire;
+import io.argosy.raft.transport.BulkTransfer;
 import io.argosy.raft.transport.PeerTransport;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -189,7 +189,7 @@ final class Wires {
 
     // -------------------------------------------------------------------------------------------------- messages
 
-    private void send(SimulatedNode from, ReplicaId to, Message message) {
+    private void send(SimulatedNode from, ReplicaId to, RaftMessage message) {
         world.checks().sent(from, to, message);
         SimulatedNode receiver = world.node(to);
         world.trace().add(from.position(), "sends", new Sent(to, message), hash(message) + to.value());
@@ -214,7 +214,7 @@ final class Wires {
         }
     }
 
-    private void deliver(Link link, SimulatedNode from, SimulatedNode receiver, Message message) {
+    private void deliver(Link link, SimulatedNode from, SimulatedNode receiver, RaftMessage message) {
         int life = link.life;
         long at = events.nowNanos() + delay();
         if (link.clogUntilNanos > at) {
@@ -241,14 +241,14 @@ final class Wires {
         return swarm.delayMinNanos + (long) (-Math.log(1 - random.nextDouble()) * swarm.delayMeanNanos);
     }
 
-    private record Sent(ReplicaId to, Message message) {
+    private record Sent(ReplicaId to, RaftMessage message) {
         @Override
         public String toString() {
             return "to " + Words.replica(to) + ": " + Words.of(message);
         }
     }
 
-    private static long hash(Message message) {
+    private static long hash(RaftMessage message) {
         long detail = message.getClass().getSimpleName().length();
         if (message instanceof AppendRequest m) {
             detail += m.prevIndex() * 31 + m.entries().size() * 7L + m.commitIndex();
@@ -282,7 +282,7 @@ final class Wires {
         }
 
         @Override
-        public void send(ReplicaId to, Message message) {
+        public void send(ReplicaId to, RaftMessage message) {
             if (attached[node.position()] == this) {
                 Wires.this.send(node, to, message);
             }
@@ -292,7 +292,7 @@ final class Wires {
         public void joinGroup(Membership inForce) {
             joined = true;
             membership = Optional.of(inForce);
-            for (Member member : inForce.members()) {
+            for (RaftMember member : inForce.members()) {
                 int other = world.node(member.id()).position();
                 if (other != node.position() && !links[node.position()][other].open && !connecting[other]) {
                     connectLater(node.position(), other);
@@ -301,7 +301,7 @@ final class Wires {
         }
 
         @Override
-        public void know(ReplicaId peer, String address) {
+        public void setAddress(ReplicaId peer, String address) {
             // Simulated replicas need no addresses.
         }
 
@@ -316,12 +316,12 @@ final class Wires {
         }
 
         @Override
-        public CompletableFuture<Bulk.Answer> bulk(ReplicaId peer, Bulk.Request request) {
+        public CompletableFuture<BulkTransfer.Response> bulk(ReplicaId peer, BulkTransfer.Request request) {
             return ask(peer, l -> l.bulk(node.id(), request).thenCompose(answer -> carry(world.node(peer), answer)));
         }
 
-        private CompletableFuture<Bulk.Answer> carry(SimulatedNode giver, Bulk.Answer answer) {
-            if (answer instanceof Bulk.LogPart part) {
+        private CompletableFuture<BulkTransfer.Response> carry(SimulatedNode giver, BulkTransfer.Response answer) {
+            if (answer instanceof BulkTransfer.LogChunk part) {
                 world.checks().given(giver, part);
             }
             boolean garbled = swarm.has(FaultClass.GARBLE) && world.isStriking() && random.nextInt(8) == 0;

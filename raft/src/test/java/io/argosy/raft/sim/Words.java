@@ -1,20 +1,20 @@
 package io.argosy.raft.sim;
 
-import io.argosy.raft.Entry;
-import io.argosy.raft.OperatorResult;
+import io.argosy.raft.LogEntry;
+import io.argosy.raft.RaftAdminResult;
 import io.argosy.raft.ReplicaId;
 import io.argosy.raft.RoleChange;
 import io.argosy.raft.core.HardState;
-import io.argosy.raft.core.Message;
-import io.argosy.raft.core.Message.AppendRequest;
-import io.argosy.raft.core.Message.AppendResponse;
-import io.argosy.raft.core.Message.Heartbeat;
-import io.argosy.raft.core.Message.HeartbeatResponse;
-import io.argosy.raft.core.Message.LeaderResigned;
-import io.argosy.raft.core.Message.SnapshotOffer;
-import io.argosy.raft.core.Message.TimeoutNow;
-import io.argosy.raft.core.Message.VoteRequest;
-import io.argosy.raft.core.Message.VoteResponse;
+import io.argosy.raft.core.RaftMessage;
+import io.argosy.raft.core.RaftMessage.AppendRequest;
+import io.argosy.raft.core.RaftMessage.AppendResponse;
+import io.argosy.raft.core.RaftMessage.Heartbeat;
+import io.argosy.raft.core.RaftMessage.HeartbeatResponse;
+import io.argosy.raft.core.RaftMessage.LeaderResigned;
+import io.argosy.raft.core.RaftMessage.SnapshotOffer;
+import io.argosy.raft.core.RaftMessage.TimeoutNow;
+import io.argosy.raft.core.RaftMessage.VoteRequest;
+import io.argosy.raft.core.RaftMessage.VoteResponse;
 import java.util.List;
 import java.util.Locale;
 
@@ -25,14 +25,14 @@ final class Words {
 
     /** Anything that a trace may hold; what has no words of its own says itself what it is. */
     static String of(Object what) {
-        if (what instanceof Message message) {
+        if (what instanceof RaftMessage message) {
             return ofMessage(message);
         } else if (what instanceof RoleChange change) {
             return ofRole(change);
         } else if (what instanceof HardState state) {
             return "term " + state.term()
                     + state.votedFor().map(id -> ", voted for " + replica(id)).orElse(", has not voted");
-        } else if (what instanceof OperatorResult result) {
+        } else if (what instanceof RaftAdminResult result) {
             return ofResult(result);
         } else if (what instanceof Throwable failure) {
             return String.valueOf(failure.getMessage());
@@ -44,7 +44,7 @@ final class Words {
         return "r" + id;
     }
 
-    private static String ofMessage(Message message) {
+    private static String ofMessage(RaftMessage message) {
         if (message instanceof VoteRequest m) {
             return (m.preVote() ? "would you vote for me in term " : "vote for me in term ") + m.term()
                     + ", my log ends with " + entry(m.lastIndex(), m.lastTerm())
@@ -91,24 +91,24 @@ final class Words {
                 + change.leader().map(id -> ", leader is " + replica(id)).orElse(", knows no leader");
     }
 
-    private static String ofResult(OperatorResult result) {
-        if (result instanceof OperatorResult.Done) {
+    private static String ofResult(RaftAdminResult result) {
+        if (result instanceof RaftAdminResult.Done) {
             return "done";
-        } else if (result instanceof OperatorResult.Refused refused) {
+        } else if (result instanceof RaftAdminResult.Rejected refused) {
             return "refused: " + refused.why().text();
-        } else if (result instanceof OperatorResult.NotLeader not) {
+        } else if (result instanceof RaftAdminResult.NotLeader not) {
             return "does not lead"
                     + not.leader().map(id -> ", " + replica(id) + " does").orElse("");
         }
         return "not known whether it was done";
     }
 
-    private static String entries(List<Entry> entries) {
+    private static String entries(List<LogEntry> entries) {
         if (entries.isEmpty()) {
             return "no entries";
         }
-        Entry first = entries.get(0);
-        Entry last = entries.get(entries.size() - 1);
+        LogEntry first = entries.get(0);
+        LogEntry last = entries.get(entries.size() - 1);
         return first == last
                 ? entry(first.index(), first.term()) + " (" + plain(first.type()) + ")"
                 : "entries " + first.index() + " to " + last.index() + " up to term " + last.term();

@@ -2,8 +2,8 @@ package io.argosy.raft.sim;
 
 import io.argosy.raft.Membership;
 import io.argosy.raft.RaftConfig;
+import io.argosy.raft.RaftRole;
 import io.argosy.raft.ReplicaId;
-import io.argosy.raft.Role;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -80,7 +80,7 @@ public final class World {
                     known,
                     InetSocketAddress.createUnresolved("replica", id.value()),
                     Path.of("/replica" + id),
-                    RaftConfig.Timing.DEFAULT,
+                    RaftConfig.ElectionTiming.DEFAULT,
                     swarm.limits,
                     swarm.storage);
             SimulatedNode node = new SimulatedNode(this, random.split(), nodes.size(), config, workload);
@@ -220,7 +220,7 @@ public final class World {
                 return -1;
             }
             return nodes.stream()
-                    .filter(node -> node.isUp() && isMember(node) && node.core().role() != Role.LEADER)
+                    .filter(node -> node.isUp() && isMember(node) && node.core().role() != RaftRole.LEADER)
                     .mapToLong(node -> node.core().durableIndex())
                     .sum();
         }

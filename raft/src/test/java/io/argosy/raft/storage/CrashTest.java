@@ -2,12 +2,12 @@ package io.argosy.raft.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.raft.Entry;
 import io.argosy.raft.EntryType;
-import io.argosy.raft.Member;
+import io.argosy.raft.LogEntry;
 import io.argosy.raft.Membership;
 import io.argosy.raft.RaftConfig;
-import io.argosy.raft.RaftNode.DamagedEntryException;
+import io.argosy.raft.RaftMember;
+import io.argosy.raft.RaftNode.CorruptEntryException;
 import io.argosy.raft.ReplicaId;
 import io.argosy.raft.core.HardState;
 import io.argosy.raft.storage.FaultyDisk.PowerLostException;
@@ -31,24 +31,24 @@ class CrashTest {
     private static final UUID GROUP = new UUID(7, 7);
 
     /** What the store may hold after a crash. */
-    private record Allowed(List<Entry> synced, List<Entry> written) {}
+    private record Allowed(List<LogEntry> synced, List<LogEntry> written) {}
 
     /** One run: a store, the list it is compared with, and the disk that fails below it. */
     @SuppressWarnings("NullAway.Init") // Opened as the first step of each story.
     private static final class Run {
         final Random random;
-        final RaftConfig.Storage config;
+        final RaftConfig.StorageConfig config;
         final Supplier<UUID> uuids;
         FaultyDisk disk;
         LocalStore store;
         Membership membership;
 
         /** {@code entries.get(0)} is index 1; trimmed ones stay in the list. */
-        List<Entry> synced = new ArrayList<>();
+        List<LogEntry> synced = new ArrayList<>();
 
-        List<Entry> written = new ArrayList<>();
+        List<LogEntry> written = new ArrayList<>();
         /** The other state that a crash may leave, while a truncation runs. */
-        Optional<List<Entry>> truncated = Optional.empty();
+        Optional<List<LogEntry>> truncated = Optional.empty();
 
         long firstIndexMin = 1;
         long firstIndexMax = 1;
@@ -60,7 +60,7 @@ class CrashTest {
 
         Run(long seed, long segmentBytes) throws IOException {
             random = new Random(seed);
-            config = new RaftConfig.Storage(RaftConfig.Flush.FSYNC, segmentBytes, 0);
+            config = new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, segmentBytes, 0);
             uuids = () -> new UUID(random.nextLong(), random.nextLong());
             disk = new FaultyDisk(random);
         }
@@ -70,15 +70,15 @@ class CrashTest {
         }
 
         void adopt() throws IOException {
-            membership = new Membership(GROUP, List.of(new Member(new ReplicaId(1), store.storeUuid())));
+            membership = new Membership(GROUP, List.of(new RaftMember(new ReplicaId(1), store.storeUuid())));
             store.adopt("g", membership);
-            Entry first = Entry.of(1, 0, EntryType.CONFIG, membership.encode());
+            LogEntry first = LogEntry.of(1, 0, EntryType.CONFIG, membership.encode());
             written.add(first);
             synced.add(first);
         }
 
         void append(int count, int bytesMax) throws IOException {
-            List<Entry> batch = new ArrayList<>();
+            List<LogEntry> batch = new ArrayList<>();
             for (int i = 0; i < count; i++) {
                 if (random.nextInt(20) == 0) {
                     term++;
@@ -87,7 +87,7 @@ class CrashTest {
                 if (random.nextBoolean()) {
                     random.nextBytes(payload);
                 }
-                batch.add(Entry.of(written.size() + 1L, term, EntryType.COMMAND, ByteBuffer.wrap(payload)));
+                batch.add(LogEntry.of(written.size() + 1L, term, EntryType.COMMAND, ByteBuffer.wrap(payload)));
                 written.add(batch.get(i));
             }
             store.log().append(batch);
@@ -99,7 +99,7 @@ class CrashTest {
         }
 
         void truncateFrom(long index) throws IOException {
-            List<Entry> after = new ArrayList<>(written.subList(0, (int) index - 1));
+            List<LogEntry> after = new ArrayList<>(written.subList(0, (int) index - 1));
             truncated = Optional.of(after);
             store.log().truncateFrom(index);
             written = after;
@@ -209,14 +209,14 @@ class CrashTest {
             assertThat(log.lastIndex()).isBetween((long) allowed.synced().size(), (long)
                     allowed.written().size());
             for (long i = log.firstIndex(); i <= log.lastIndex(); i++) {
-                Entry expected = allowed.written().get((int) i - 1);
+                LogEntry expected = allowed.written().get((int) i - 1);
                 assertThat(same(log, i, expected, i <= allowed.synced().size()))
                         .as("entry %d", i)
                         .isTrue();
             }
             for (long i = log.firstIndex(); i <= log.lastIndex(); ) {
-                List<Entry> run = readable(log, i);
-                for (Entry entry : run) {
+                List<LogEntry> run = readable(log, i);
+                for (LogEntry entry : run) {
                     assertThat(entry.index()).isEqualTo(i);
                     assertThat(entry.payload())
                             .isEqualTo(allowed.written().get((int) i - 1).payload());
@@ -244,22 +244,23 @@ class CrashTest {
                     .isEqualTo(membership);
         }
 
-        private static List<Entry> readable(RaftLog log, long index) throws IOException {
+        private static List<LogEntry> readable(RaftLog log, long index) throws IOException {
             try {
                 return log.read(index, 20_000);
-            } catch (DamagedEntryException e) {
+            } catch (CorruptEntryException e) {
                 return List.of();
             }
         }
 
-        private static boolean same(RaftLog log, long index, Entry expected, boolean mustBeThere) throws IOException {
+        private static boolean same(RaftLog log, long index, LogEntry expected, boolean mustBeThere)
+                throws IOException {
             try {
-                Entry found = log.read(index, 1).get(0);
+                LogEntry found = log.read(index, 1).get(0);
                 return found.index() == index
                         && found.term() == expected.term()
                         && found.type() == expected.type()
                         && found.payload().equals(expected.payload());
-            } catch (DamagedEntryException e) {
+            } catch (CorruptEntryException e) {
                 return !mustBeThere;
             }
         }
@@ -422,7 +423,7 @@ class CrashTest {
                 if (log.damage().isEmpty()) {
                     assertThat(log.lastIndex()).isEqualTo(run.store.groupUuid().isPresent() ? 1 : 0);
                     Membership membership =
-                            new Membership(GROUP, List.of(new Member(new ReplicaId(1), run.store.storeUuid())));
+                            new Membership(GROUP, List.of(new RaftMember(new ReplicaId(1), run.store.storeUuid())));
                     run.store.adopt("g", membership);
                     assertThat(run.store.restored(0).membership().orElseThrow().membership())
                             .isEqualTo(membership);

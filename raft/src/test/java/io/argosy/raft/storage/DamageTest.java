@@ -3,15 +3,15 @@ package io.argosy.raft.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.argosy.raft.Entry;
 import io.argosy.raft.EntryType;
-import io.argosy.raft.Member;
+import io.argosy.raft.LogEntry;
 import io.argosy.raft.Membership;
 import io.argosy.raft.RaftConfig;
-import io.argosy.raft.RaftNode.DamagedEntryException;
+import io.argosy.raft.RaftMember;
+import io.argosy.raft.RaftNode.CorruptEntryException;
 import io.argosy.raft.ReplicaId;
 import io.argosy.raft.core.HardState;
-import io.argosy.raft.core.RestoredState;
+import io.argosy.raft.core.RestoredRaftState;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -31,10 +31,11 @@ import org.junit.jupiter.api.Test;
 class DamageTest {
 
     private static final Path FOLDER = Path.of("/store");
-    private static final RaftConfig.Storage CONFIG = new RaftConfig.Storage(RaftConfig.Flush.FSYNC, 16 << 10, 0);
+    private static final RaftConfig.StorageConfig CONFIG =
+            new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 16 << 10, 0);
 
     private final Random random = new Random(42);
-    private final List<Entry> entries = new ArrayList<>();
+    private final List<LogEntry> entries = new ArrayList<>();
     private FaultyDisk disk = new FaultyDisk(random);
 
     private LocalStore open(FaultyDisk from) throws IOException {
@@ -42,12 +43,12 @@ class DamageTest {
     }
 
     private void append(LocalStore store, int count, int bytes) throws IOException {
-        List<Entry> batch = new ArrayList<>();
+        List<LogEntry> batch = new ArrayList<>();
         for (int i = 0; i < count; i++) {
             byte[] payload = new byte[bytes];
             random.nextBytes(payload);
             long index = store.log().lastIndex() + 1 + i;
-            batch.add(Entry.of(index, 1 + index / 7, EntryType.COMMAND, ByteBuffer.wrap(payload)));
+            batch.add(LogEntry.of(index, 1 + index / 7, EntryType.COMMAND, ByteBuffer.wrap(payload)));
         }
         store.log().append(batch);
         entries.addAll(batch);
@@ -75,9 +76,9 @@ class DamageTest {
     private LocalStore adopt() throws IOException {
         LocalStore store = open(disk);
         Membership membership =
-                new Membership(UUID.randomUUID(), List.of(new Member(new ReplicaId(1), store.storeUuid())));
+                new Membership(UUID.randomUUID(), List.of(new RaftMember(new ReplicaId(1), store.storeUuid())));
         store.adopt("g", membership);
-        entries.add(Entry.of(1, 0, EntryType.CONFIG, membership.encode()));
+        entries.add(LogEntry.of(1, 0, EntryType.CONFIG, membership.encode()));
         store.saveHardState(new HardState(5, Optional.of(new ReplicaId(3))));
         store.saveHardState(new HardState(9, Optional.of(new ReplicaId(1))));
         return store;
@@ -93,7 +94,7 @@ class DamageTest {
         LocalStore store = open(hurt);
         damaged = check(store, what);
         long last = store.log().lastIndex();
-        store.log().append(List.of(Entry.of(last + 1, 50, EntryType.NOOP, ByteBuffer.allocate(0))));
+        store.log().append(List.of(LogEntry.of(last + 1, 50, EntryType.NOOP, ByteBuffer.allocate(0))));
         store.log().sync();
         store.close();
 
@@ -111,18 +112,18 @@ class DamageTest {
 
     private boolean check(LocalStore store, String what) throws IOException {
         RaftLog log = store.log();
-        RestoredState restored = store.restored(1);
+        RestoredRaftState restored = store.restored(1);
         assertThat(restored.hardState()).as(what).isEqualTo(new HardState(9, Optional.of(new ReplicaId(1))));
         assertThat(log.firstIndex()).as(what).isEqualTo(1);
         assertThat(log.lastIndex()).as(what).isGreaterThanOrEqualTo(entries.size());
         boolean damaged = false;
-        for (Entry entry : entries) {
+        for (LogEntry entry : entries) {
             try {
-                Entry found = log.read(entry.index(), 1).get(0);
+                LogEntry found = log.read(entry.index(), 1).get(0);
                 assertThat(found.index()).as(what).isEqualTo(entry.index());
                 assertThat(found.term()).as(what).isEqualTo(entry.term());
                 assertThat(found.payload()).as(what).isEqualTo(entry.payload());
-            } catch (DamagedEntryException e) {
+            } catch (CorruptEntryException e) {
                 damaged = true;
             }
         }
@@ -154,7 +155,7 @@ class DamageTest {
                     FaultyDisk hurt = disk.copy();
                     hurt.flip(file, at, 1 << random.nextInt(8));
                     if (name.equals(StoreIdentity.NAME)) {
-                        assertThatThrownBy(() -> open(hurt)).as(what).isInstanceOf(DamagedStoreException.class);
+                        assertThatThrownBy(() -> open(hurt)).as(what).isInstanceOf(CorruptStoreException.class);
                         continue;
                     }
                     opened++;
@@ -197,7 +198,7 @@ class DamageTest {
                     FaultyDisk hurt = disk.copy();
                     hurt.flip(file, at, 1 << bit);
                     if (name.equals(StoreIdentity.NAME)) {
-                        assertThatThrownBy(() -> open(hurt)).as(what).isInstanceOf(DamagedStoreException.class);
+                        assertThatThrownBy(() -> open(hurt)).as(what).isInstanceOf(CorruptStoreException.class);
                     } else if (checkOpens(hurt, what)) {
                         damaged++;
                     }
@@ -282,7 +283,7 @@ class DamageTest {
     @Test
     void aLostSideFileCostsATailMarkOrAnIndexAndNothingElse() throws IOException {
         for (String name : disk.list(FOLDER)) {
-            if (name.endsWith(".index") || name.equals(TailMark.NAME)) {
+            if (name.endsWith(".index") || name.equals(LogTailMark.NAME)) {
                 FaultyDisk hurt = disk.copy();
                 hurt.lose(FOLDER.resolve(name));
                 assertThat(checkOpens(hurt, name)).isFalse();
@@ -296,7 +297,7 @@ class DamageTest {
         FaultyDisk noVote = disk.copy();
         noVote.lose(FOLDER.resolve(HardStateFile.NAME));
         assertThatThrownBy(() -> open(noVote))
-                .isInstanceOf(DamagedStoreException.class)
+                .isInstanceOf(CorruptStoreException.class)
                 .hasMessageContaining("lost the record of its vote");
 
         FaultyDisk bothSlots = disk.copy();
@@ -305,13 +306,13 @@ class DamageTest {
         bothSlots.flip(FOLDER.resolve(HardStateFile.NAME), 20, 1);
         bothSlots.flip(FOLDER.resolve(HardStateFile.NAME), TwoSlotFile.SLOT_BYTES + 20, 1);
         assertThatThrownBy(() -> open(bothSlots))
-                .isInstanceOf(DamagedStoreException.class)
+                .isInstanceOf(CorruptStoreException.class)
                 .hasMessageContaining("both copies");
 
         FaultyDisk noName = disk.copy();
         noName.lose(FOLDER.resolve(StoreIdentity.NAME));
         assertThatThrownBy(() -> open(noName))
-                .isInstanceOf(DamagedStoreException.class)
+                .isInstanceOf(CorruptStoreException.class)
                 .hasMessageContaining("identity");
     }
 
@@ -341,7 +342,7 @@ class DamageTest {
         Path file = FOLDER.resolve(logs(disk).get(logs(disk).size() - 1));
         long index = store.log().lastIndex() + 1;
         int before = appendAlone(store, file, index, 40);
-        disk.flip(file, before + Batch.HEAD_BYTES + Entry.HEADER_BYTES, 1);
+        disk.flip(file, before + SegmentRecordHeader.HEAD_BYTES + LogEntry.HEADER_BYTES, 1);
         store.log().verify();
         assertThat(store.log().damage()).isNotEmpty();
         assertThat(store.log().termKnown(index)).isTrue();
@@ -369,7 +370,7 @@ class DamageTest {
     /** Returns where its record begins in the last file. */
     private int appendAlone(LocalStore store, Path lastFile, long index, long term) throws IOException {
         int position = disk.content(lastFile).length;
-        store.log().append(List.of(Entry.of(index, term, EntryType.COMMAND, ByteBuffer.allocate(300))));
+        store.log().append(List.of(LogEntry.of(index, term, EntryType.COMMAND, ByteBuffer.allocate(300))));
         store.log().sync();
         return position;
     }
@@ -379,11 +380,11 @@ class DamageTest {
         LocalStore store = open(disk);
         long last = store.log().lastIndex();
 
-        RestoredState restored = store.restored(last + 5);
+        RestoredRaftState restored = store.restored(last + 5);
 
         assertThat(restored.lastIndex()).isEqualTo(last + 5);
         assertThat(restored.electable()).isFalse();
-        assertThatThrownBy(() -> store.log().read(last + 2, 1)).isInstanceOf(DamagedEntryException.class);
+        assertThatThrownBy(() -> store.log().read(last + 2, 1)).isInstanceOf(CorruptEntryException.class);
         store.close();
         LocalStore again = open(disk);
         assertThat(again.log().lastIndex()).isEqualTo(last + 5);
@@ -397,9 +398,9 @@ class DamageTest {
         Membership founding = store.membership().orElseThrow();
         Membership later = new Membership(
                 founding.groupUuid(),
-                List.of(founding.members().get(0), new Member(new ReplicaId(2), UUID.randomUUID())));
+                List.of(founding.members().get(0), new RaftMember(new ReplicaId(2), UUID.randomUUID())));
         long last = store.log().lastIndex();
-        store.log().append(List.of(Entry.of(last + 1, 40, EntryType.CONFIG, later.encode())));
+        store.log().append(List.of(LogEntry.of(last + 1, 40, EntryType.CONFIG, later.encode())));
         store.log().sync();
         while (logs(disk).size() == 3) {
             append(store, 1, 700);
@@ -409,8 +410,8 @@ class DamageTest {
         long newer = store.log().lastIndex() + 1;
         store.log()
                 .append(List.of(
-                        Entry.of(newer, 40, EntryType.CONFIG, founding.encode()),
-                        Entry.of(newer + 1, 40, EntryType.CONFIG, later.encode())));
+                        LogEntry.of(newer, 40, EntryType.CONFIG, founding.encode()),
+                        LogEntry.of(newer + 1, 40, EntryType.CONFIG, later.encode())));
         store.log().sync();
         store.close();
         for (String sealed : logs(disk).subList(0, 3)) {
@@ -433,7 +434,7 @@ class DamageTest {
         LocalStore store = open(disk);
         byte[] recordedBefore = disk.content(FOLDER.resolve(MembershipFile.NAME));
         Membership founding =
-                new Membership(UUID.randomUUID(), List.of(new Member(new ReplicaId(1), store.storeUuid())));
+                new Membership(UUID.randomUUID(), List.of(new RaftMember(new ReplicaId(1), store.storeUuid())));
         store.adopt("g", founding);
         append(store, 1, 300);
         store.log().sync();
@@ -443,7 +444,10 @@ class DamageTest {
             file.write(new ByteBuffer[] {ByteBuffer.wrap(recordedBefore)}, 1, 0);
             file.force();
         }
-        disk.flip(FOLDER.resolve(logs(disk).get(0)), SegmentHeader.BYTES + Batch.HEAD_BYTES + Entry.HEADER_BYTES, 1);
+        disk.flip(
+                FOLDER.resolve(logs(disk).get(0)),
+                SegmentHeader.BYTES + SegmentRecordHeader.HEAD_BYTES + LogEntry.HEADER_BYTES,
+                1);
 
         LocalStore again = open(disk);
 
@@ -460,6 +464,6 @@ class DamageTest {
         for (int at = SegmentHeader.BYTES; at < size; at += 97) {
             disk.flip(file, at, 1);
         }
-        disk.lose(Path.of(file.toString().replace(Segment.SUFFIX, Segment.INDEX_SUFFIX)));
+        disk.lose(Path.of(file.toString().replace(LogSegment.SUFFIX, LogSegment.INDEX_SUFFIX)));
     }
 }

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.abort;
 
-import io.argosy.raft.Entry;
 import io.argosy.raft.EntryType;
-import io.argosy.raft.Member;
+import io.argosy.raft.LogEntry;
 import io.argosy.raft.Membership;
 import io.argosy.raft.RaftConfig;
+import io.argosy.raft.RaftMember;
 import io.argosy.raft.ReplicaId;
 import io.argosy.raft.storage.Disk.DiskFile;
 import java.io.IOException;
@@ -32,11 +32,11 @@ class DirectWritesTest {
     private Path folder;
 
     private final AtomicLong nanos = new AtomicLong();
-    private final WriteRate rate = new WriteRate(nanos::get);
+    private final WriteRateMeter rate = new WriteRateMeter(nanos::get);
     private final List<DirectChannel> opened = new ArrayList<>();
 
     private FileSystemDisk disk(DirectChannel.Opener opener) {
-        return new FileSystemDisk(RoomCheck.ofThisSystem(), rate, file -> {
+        return new FileSystemDisk(DiskFullDetector.ofThisSystem(), rate, file -> {
             DirectChannel channel = opener.open(file);
             opened.add(channel);
             return channel;
@@ -57,15 +57,15 @@ class DirectWritesTest {
         assumeDirectIo();
         try (DiskFile file = disk(DirectChannel::open).open(folder.resolve("file"), true)) {
             for (int i = 0; i < 10; i++) {
-                nanos.addAndGet(WriteRate.WINDOW_NANOS);
-                assertThat(file.directBlockBytes(WriteRate.HIGH_BYTES - 1)).isEmpty();
+                nanos.addAndGet(WriteRateMeter.WINDOW_NANOS);
+                assertThat(file.directBlockBytes(WriteRateMeter.HIGH_BYTES - 1)).isEmpty();
             }
 
             assertThat(file.directBlockBytes(FileSystemDisk.DIRECT_BYTES_MIN)).isPresent();
             assertThat(file.directBlockBytes(FileSystemDisk.DIRECT_BYTES_MIN - 1))
                     .isEmpty();
 
-            nanos.addAndGet(WriteRate.HOLD_NANOS - 1);
+            nanos.addAndGet(WriteRateMeter.HOLD_NANOS - 1);
             assertThat(file.directBlockBytes(1 << 20)).isPresent();
             nanos.incrementAndGet();
             assertThat(file.directBlockBytes(1 << 20)).isEmpty();
@@ -113,20 +113,21 @@ class DirectWritesTest {
 
     /** The sizes make the staging buffer grow, overflow in the middle of an append, and shrink again. */
     private void appendAndReadBack(Disk disk) throws IOException {
-        rate.isHighAfter(WriteRate.HIGH_BYTES);
+        rate.isHighAfter(WriteRateMeter.HIGH_BYTES);
         Random random = new Random(1);
         Path data = folder.resolve("store");
-        RaftConfig.Storage config = new RaftConfig.Storage(RaftConfig.Flush.FSYNC, 16 << 20, 0);
+        RaftConfig.StorageConfig config = new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 16 << 20, 0);
         int[][] appends = {{700}, {200_000, 5}, {100}, {300_001}, {3 << 20, 2 << 20}, {9 << 20}, {2 << 20}, {9}};
-        List<Entry> written = new ArrayList<>();
+        List<LogEntry> written = new ArrayList<>();
         try (LocalStore store = LocalStore.openStepped(disk, data, config, () -> new UUID(1, random.nextLong()))) {
-            store.adopt("g", new Membership(new UUID(7, 7), List.of(new Member(new ReplicaId(1), store.storeUuid()))));
+            store.adopt(
+                    "g", new Membership(new UUID(7, 7), List.of(new RaftMember(new ReplicaId(1), store.storeUuid()))));
             for (int[] sizes : appends) {
                 int from = written.size();
                 for (int size : sizes) {
                     byte[] payload = new byte[size];
                     random.nextBytes(payload);
-                    written.add(Entry.of(written.size() + 2L, 1, EntryType.COMMAND, ByteBuffer.wrap(payload)));
+                    written.add(LogEntry.of(written.size() + 2L, 1, EntryType.COMMAND, ByteBuffer.wrap(payload)));
                 }
                 store.log().append(written.subList(from, written.size()));
                 assertThatItHolds(store.log(), written.subList(from, written.size()));
@@ -139,8 +140,8 @@ class DirectWritesTest {
         }
     }
 
-    private static void assertThatItHolds(RaftLog log, List<Entry> entries) throws IOException {
-        for (Entry entry : entries) {
+    private static void assertThatItHolds(RaftLog log, List<LogEntry> entries) throws IOException {
+        for (LogEntry entry : entries) {
             assertThat(log.read(entry.index(), 1).get(0).payload()).isEqualTo(entry.payload());
         }
     }

@@ -3,11 +3,11 @@ package io.argosy.raft.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.argosy.raft.Entry;
 import io.argosy.raft.EntryType;
-import io.argosy.raft.Member;
+import io.argosy.raft.LogEntry;
 import io.argosy.raft.Membership;
 import io.argosy.raft.RaftConfig;
+import io.argosy.raft.RaftMember;
 import io.argosy.raft.ReplicaId;
 import io.argosy.raft.core.HardState;
 import java.io.IOException;
@@ -41,18 +41,18 @@ class FaultTest {
         return LocalStore.openStepped(
                 from,
                 FOLDER,
-                new RaftConfig.Storage(RaftConfig.Flush.FSYNC, segmentBytes, 0),
+                new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, segmentBytes, 0),
                 () -> new UUID(random.nextLong(), random.nextLong()));
     }
 
-    private static Entry entry(long index, long term, int payloadBytes) {
+    private static LogEntry entry(long index, long term, int payloadBytes) {
         byte[] payload = new byte[payloadBytes];
         new Random(index * 31 + term).nextBytes(payload);
-        return Entry.of(index, term, EntryType.COMMAND, ByteBuffer.wrap(payload));
+        return LogEntry.of(index, term, EntryType.COMMAND, ByteBuffer.wrap(payload));
     }
 
-    private static List<Entry> entries(long from, int count, long term, int payloadBytes) {
-        List<Entry> result = new ArrayList<>();
+    private static List<LogEntry> entries(long from, int count, long term, int payloadBytes) {
+        List<LogEntry> result = new ArrayList<>();
         for (int i = 0; i < count; i++) {
             result.add(entry(from + i, term, payloadBytes));
         }
@@ -60,7 +60,7 @@ class FaultTest {
     }
 
     private static void adopt(LocalStore store) throws IOException {
-        store.adopt("g", new Membership(new UUID(1, 1), List.of(new Member(new ReplicaId(1), store.storeUuid()))));
+        store.adopt("g", new Membership(new UUID(1, 1), List.of(new RaftMember(new ReplicaId(1), store.storeUuid()))));
     }
 
     @Test
@@ -176,7 +176,7 @@ class FaultTest {
     void whatIsWrittenInPlaceOfATornWriteCanBeRead() throws IOException {
         LocalStore store = open(1 << 20);
         adopt(store);
-        Path file = FOLDER.resolve(Segment.name(1) + Segment.SUFFIX);
+        Path file = FOLDER.resolve(LogSegment.name(1) + LogSegment.SUFFIX);
         int before = disk.content(file).length;
         store.log().append(entries(2, 20, 1, 4_000));
         byte[] written = disk.content(file);
@@ -208,7 +208,7 @@ class FaultTest {
             }
         }
         disk.list(FOLDER).stream()
-                .filter(name -> name.endsWith(Segment.INDEX_SUFFIX))
+                .filter(name -> name.endsWith(LogSegment.INDEX_SUFFIX))
                 .forEach(name -> disk.lose(FOLDER.resolve(name)));
         disk.fill(0);
 
@@ -272,7 +272,7 @@ class FaultTest {
         RaftLog log = store.log();
         log.append(entries(2, 5, 1, 2000));
         log.sync();
-        disk.flip(FOLDER.resolve(Segment.name(1) + Segment.SUFFIX), SegmentHeader.BYTES + 5_000, 1);
+        disk.flip(FOLDER.resolve(LogSegment.name(1) + LogSegment.SUFFIX), SegmentHeader.BYTES + 5_000, 1);
         long damaged = damagedIndex(disk.copy());
         AtomicInteger reads = new AtomicInteger();
         disk.readHook(() -> {
@@ -307,7 +307,7 @@ class FaultTest {
     private static void readSome(RaftLog log, Random choice) throws IOException {
         long first = log.firstIndex();
         long from = first + choice.nextLong(Math.max(1, log.lastIndex() - first + 1));
-        List<Entry> found;
+        List<LogEntry> found;
         try {
             found = log.read(from, 20_000);
         } catch (io.argosy.raft.RaftNode.TrimmedException | IllegalArgumentException e) {
@@ -316,7 +316,7 @@ class FaultTest {
         }
         long expected = from;
         long term = 0;
-        for (Entry entry : found) {
+        for (LogEntry entry : found) {
             assertThat(entry.index()).isEqualTo(expected++);
             assertThat(entry.term()).isGreaterThanOrEqualTo(term);
             term = entry.term();
@@ -344,17 +344,17 @@ class FaultTest {
         LocalStore store = open(256L << 20);
         adopt(store);
         store.log().append(entries(2, 9, 1, 1 << 20));
-        store.log().append(List.of(entry(11, 2, Entry.PAYLOAD_BYTES_MAX), entry(12, 3, 0), entry(13, 3, 5)));
+        store.log().append(List.of(entry(11, 2, LogEntry.PAYLOAD_BYTES_MAX), entry(12, 3, 0), entry(13, 3, 5)));
         store.log().sync();
 
         for (int opened = 0; opened < 2; opened++) {
             for (long i = 2; i <= 13; i++) {
-                Entry found = store.log().read(i, 1).get(0);
+                LogEntry found = store.log().read(i, 1).get(0);
                 assertThat(found.index()).isEqualTo(i);
             }
             assertThat(store.log().read(2, 3 << 20)).hasSize(3);
             assertThat(store.log().read(11, 1).get(0).payload())
-                    .isEqualTo(entry(11, 2, Entry.PAYLOAD_BYTES_MAX).payload());
+                    .isEqualTo(entry(11, 2, LogEntry.PAYLOAD_BYTES_MAX).payload());
             store.close();
             store = open(256L << 20);
         }
@@ -475,11 +475,11 @@ class FaultTest {
                 assertThat(again.log().lastIndex()).as(where).isGreaterThanOrEqualTo(29);
                 for (long index = 2; index <= 29; index++) {
                     try {
-                        Entry found = again.log().read(index, 1).get(0);
+                        LogEntry found = again.log().read(index, 1).get(0);
                         assertThat(found.payload())
                                 .as(where)
                                 .isEqualTo(entry(index, 1, 900).payload());
-                    } catch (io.argosy.raft.RaftNode.DamagedEntryException e) {
+                    } catch (io.argosy.raft.RaftNode.CorruptEntryException e) {
                         damaged++;
                         assertThat(again.log().damage()).as(where).isNotEmpty();
                     }
@@ -497,7 +497,7 @@ class FaultTest {
     @Test
     @Tag("R33")
     void aTornEndIsGoneAndNothingOfItIsFoundBehindWhatIsWrittenThere() throws IOException {
-        Path file = FOLDER.resolve(Segment.name(1) + Segment.SUFFIX);
+        Path file = FOLDER.resolve(LogSegment.name(1) + LogSegment.SUFFIX);
         LocalStore store = open(64 << 10);
         adopt(store);
         store.log().append(entries(2, 1, 1, 20));
@@ -505,11 +505,11 @@ class FaultTest {
         int end = disk.content(file).length;
         store.log().append(entries(3, 1, 1, 20));
         store.log().append(entries(4, 1, 1, 20));
-        assertThat(disk.content(file)).hasSize(end + 2 * Batch.SECTOR_BYTES);
+        assertThat(disk.content(file)).hasSize(end + 2 * SegmentRecordHeader.SECTOR_BYTES);
         // Power is lost: of the two records that were not synced the disk got the second one only.
         disk = disk.copy();
         try (Disk.DiskFile lost = disk.open(file, false)) {
-            lost.write(new ByteBuffer[] {ByteBuffer.allocate(Batch.SECTOR_BYTES)}, 1, end);
+            lost.write(new ByteBuffer[] {ByteBuffer.allocate(SegmentRecordHeader.SECTOR_BYTES)}, 1, end);
             lost.force();
         }
 
@@ -517,7 +517,7 @@ class FaultTest {
         assertThat(again.log().lastIndex()).isEqualTo(2);
         again.log().append(entries(3, 3, 2, 20));
         again.log().sync();
-        assertThat(disk.content(file).length).isGreaterThanOrEqualTo(end + Batch.SECTOR_BYTES);
+        assertThat(disk.content(file).length).isGreaterThanOrEqualTo(end + SegmentRecordHeader.SECTOR_BYTES);
         disk = disk.copy();
 
         try (LocalStore third = open(64 << 10)) {

@@ -399,7 +399,7 @@ public final class FaultyDisk implements Disk {
     }
 
     @Override
-    public void createFolders(Path folder) {
+    public void createDirectories(Path folder) {
         // Folders are where files are.
     }
 
@@ -474,7 +474,7 @@ public final class FaultyDisk implements Disk {
     }
 
     @Override
-    public void syncFolder(Path folder) throws IOException {
+    public void syncDirectory(Path folder) throws IOException {
         before(Operation.SYNC_FOLDER);
         synchronized (this) {
             if (losesPowerNow() && random.nextBoolean()) {

@@ -32,8 +32,10 @@ class FileSystemDiskTest {
         Path file = folder.resolve("file");
         try (FileChannel channel = FileChannel.open(
                 file, StandardOpenOption.CREATE, StandardOpenOption.WRITE, ExtendedOpenOption.DIRECT)) {
-            channel.write(
-                    ColdReads.rooms(content.length).get().limit(content.length).put(0, content));
+            channel.write(ColdFileReader.buffers(content.length)
+                    .get()
+                    .limit(content.length)
+                    .put(0, content));
         } catch (UnsupportedOperationException | IOException e) {
             abort("the file system writes through the page cache only: " + e);
         }
@@ -57,10 +59,10 @@ class FileSystemDiskTest {
     void whatIsReadOnceIsTheSameAndStaysOutOfThePageCache(@TempDir Path folder) throws IOException {
         Path path = cold(folder);
         try (DiskFile file = new FileSystemDisk().open(path, false);
-                ReadChannel channel = new ReadChannel(path, StandardOpenOption.READ)) {
+                ReopeningReadChannel channel = new ReopeningReadChannel(path, StandardOpenOption.READ)) {
             assertThat(readOnce(file)).isEqualTo(ByteBuffer.wrap(content));
 
-            ColdReads.Residence pageCache = ColdReads.pageCacheOf(channel);
+            ColdFileReader.PageCacheProbe pageCache = ColdFileReader.pageCacheOf(channel);
             assertThat(pageCache.holds(content.length / 2)).isFalse();
             assertThat(pageCache.holds(content.length / 2)).isTrue();
         }
@@ -78,7 +80,7 @@ class FileSystemDiskTest {
 
     private ByteBuffer readOnce(DiskFile file) throws IOException {
         ByteBuffer target = ByteBuffer.allocateDirect(content.length);
-        Disk.Source once = file::readOnce;
+        Disk.PositionalReader once = file::readOnce;
         once.readFully(target, 0);
         return target.flip();
     }

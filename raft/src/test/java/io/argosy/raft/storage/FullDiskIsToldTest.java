@@ -37,17 +37,18 @@ class FullDiskIsToldTest {
 
     @Test
     void theTextOfTheSystemIsLearnedNotKnown() {
-        RoomCheck german = new RoomCheck(Optional.of("Auf dem Gerät ist kein Speicherplatz mehr verfügbar"));
+        DiskFullDetector german =
+                new DiskFullDetector(Optional.of("Auf dem Gerät ist kein Speicherplatz mehr verfügbar"));
 
-        assertThat(german.isMissing(new IOException("Auf dem Gerät ist kein Speicherplatz mehr verfügbar"), folder))
+        assertThat(german.isDiskFull(new IOException("Auf dem Gerät ist kein Speicherplatz mehr verfügbar"), folder))
                 .isTrue();
-        assertThat(german.isMissing(
+        assertThat(german.isDiskFull(
                         new FileSystemException("a file", null, "Auf dem Gerät ist kein Speicherplatz mehr verfügbar"),
                         folder))
                 .isTrue();
-        assertThat(german.isMissing(new IOException("Eingabe-/Ausgabefehler"), folder))
+        assertThat(german.isDiskFull(new IOException("Eingabe-/Ausgabefehler"), folder))
                 .isFalse();
-        assertThat(german.isMissing(new IOException((String) null), folder)).isFalse();
+        assertThat(german.isDiskFull(new IOException((String) null), folder)).isFalse();
         assertThat(folder).isEmptyDirectory();
     }
 

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.argosy.raft.Entry;
 import io.argosy.raft.EntryType;
+import io.argosy.raft.LogEntry;
 import io.argosy.raft.RaftConfig;
 import io.argosy.raft.ReplicaId;
 import io.argosy.raft.core.HardState;
@@ -50,7 +50,7 @@ class KeeperFailureTest {
                 public void force() throws IOException {
                     boolean byKeeper = Thread.currentThread() != writer;
                     try {
-                        if (armed && byKeeper && name.equals(TailMark.NAME)) {
+                        if (armed && byKeeper && name.equals(LogTailMark.NAME)) {
                             keeper = Thread.currentThread();
                             beforeTheKeeperFails();
                             throw new IOException("made to fail");
@@ -68,18 +68,18 @@ class KeeperFailureTest {
     }
 
     private LocalStore written(KeeperDisk disk) throws IOException {
-        LocalStore store = LocalStore.open(disk, folder, RaftConfig.Storage.DEFAULT, UUID::randomUUID);
+        LocalStore store = LocalStore.open(disk, folder, RaftConfig.StorageConfig.DEFAULT, UUID::randomUUID);
         store.saveHardState(new HardState(4, Optional.empty()));
         store.allowUnsynced(true);
         disk.armed = true;
-        store.log().append(List.of(Entry.of(1, 4, EntryType.COMMAND, ByteBuffer.allocate(200))));
+        store.log().append(List.of(LogEntry.of(1, 4, EntryType.COMMAND, ByteBuffer.allocate(200))));
         store.log().sync();
         return store;
     }
 
     private HardState atTheNextStart() throws IOException {
         try (LocalStore again =
-                LocalStore.open(new FileSystemDisk(), folder, RaftConfig.Storage.DEFAULT, UUID::randomUUID)) {
+                LocalStore.open(new FileSystemDisk(), folder, RaftConfig.StorageConfig.DEFAULT, UUID::randomUUID)) {
             return again.hardState();
         }
     }

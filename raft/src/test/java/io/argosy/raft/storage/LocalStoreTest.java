@@ -3,15 +3,15 @@ package io.argosy.raft.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.argosy.raft.Entry;
 import io.argosy.raft.EntryType;
-import io.argosy.raft.Member;
+import io.argosy.raft.LogEntry;
 import io.argosy.raft.Membership;
 import io.argosy.raft.RaftConfig;
+import io.argosy.raft.RaftMember;
 import io.argosy.raft.ReplicaId;
 import io.argosy.raft.core.HardState;
-import io.argosy.raft.core.RestoredState;
-import io.argosy.raft.core.RestoredState.TermStart;
+import io.argosy.raft.core.RestoredRaftState;
+import io.argosy.raft.core.RestoredRaftState.TermStart;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -26,7 +26,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** The store on the real file system. */
 class LocalStoreTest {
 
-    private static final RaftConfig.Storage CONFIG = new RaftConfig.Storage(RaftConfig.Flush.FSYNC, 64 << 10, 0);
+    private static final RaftConfig.StorageConfig CONFIG =
+            new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 64 << 10, 0);
 
     @TempDir
     private Path folder;
@@ -37,11 +38,11 @@ class LocalStoreTest {
         return LocalStore.open(disk, folder, CONFIG, UUID::randomUUID);
     }
 
-    private static Entry entry(long index, long term, int payloadBytes) {
+    private static LogEntry entry(long index, long term, int payloadBytes) {
         byte[] bytes = new byte[payloadBytes];
         byte[] text = ("entry " + index + " of term " + term).getBytes(StandardCharsets.UTF_8);
         System.arraycopy(text, 0, bytes, 0, Math.min(text.length, bytes.length));
-        return Entry.of(index, term, EntryType.COMMAND, ByteBuffer.wrap(bytes));
+        return LogEntry.of(index, term, EntryType.COMMAND, ByteBuffer.wrap(bytes));
     }
 
     @Test
@@ -52,7 +53,7 @@ class LocalStoreTest {
             uuid = store.storeUuid();
             assertThat(store.groupUuid()).isEmpty();
             assertThat(store.restored(0).membership()).isEmpty();
-            membership = new Membership(UUID.randomUUID(), List.of(new Member(new ReplicaId(1), uuid)));
+            membership = new Membership(UUID.randomUUID(), List.of(new RaftMember(new ReplicaId(1), uuid)));
             store.adopt("default", membership);
             store.adopt("default", membership);
             store.saveHardState(new HardState(3, Optional.of(new ReplicaId(1))));
@@ -61,12 +62,12 @@ class LocalStoreTest {
         }
 
         try (LocalStore store = open()) {
-            RestoredState restored = store.restored(1);
+            RestoredRaftState restored = store.restored(1);
 
             assertThat(store.storeUuid()).isEqualTo(uuid);
             assertThat(store.groupUuid()).contains(membership.groupUuid());
             assertThat(restored.hardState()).isEqualTo(new HardState(3, Optional.of(new ReplicaId(1))));
-            assertThat(restored.membership()).contains(new RestoredState.ConfigAt(1, membership));
+            assertThat(restored.membership()).contains(new RestoredRaftState.IndexedMembership(1, membership));
             assertThat(restored.electable()).isTrue();
             assertThat(restored.firstIndex()).isEqualTo(1);
             assertThat(restored.lastIndex()).isEqualTo(4);
@@ -120,13 +121,13 @@ class LocalStoreTest {
             log.sync();
             long before = log.sizeBytes();
 
-            long index = log.indexBehind(before / 2);
+            long index = log.indexAfterBytes(before / 2);
 
             assertThat(index).isBetween(1L, 40L);
             log.trim(index);
             assertThat(before - log.sizeBytes()).isBetween(before / 2 - (64 << 10), before / 2);
-            assertThat(log.indexBehind(0)).isEqualTo(log.firstIndex());
-            assertThat(log.indexBehind(before)).isEqualTo(2000);
+            assertThat(log.indexAfterBytes(0)).isEqualTo(log.firstIndex());
+            assertThat(log.indexAfterBytes(before)).isEqualTo(2000);
         }
     }
 
@@ -145,7 +146,7 @@ class LocalStoreTest {
     @Test
     void refusesAnotherGroupAfterAdoption() throws IOException {
         try (LocalStore store = open()) {
-            Member self = new Member(new ReplicaId(1), store.storeUuid());
+            RaftMember self = new RaftMember(new ReplicaId(1), store.storeUuid());
             store.adopt("a", new Membership(UUID.randomUUID(), List.of(self)));
 
             assertThatThrownBy(() -> store.adopt("b", new Membership(UUID.randomUUID(), List.of(self))))

@@ -3,14 +3,14 @@ package io.argosy.raft.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.argosy.raft.Entry;
 import io.argosy.raft.EntryType;
-import io.argosy.raft.Member;
+import io.argosy.raft.LogEntry;
 import io.argosy.raft.Membership;
 import io.argosy.raft.RaftConfig;
+import io.argosy.raft.RaftMember;
 import io.argosy.raft.ReplicaId;
 import io.argosy.raft.core.IndexRange;
-import io.argosy.raft.core.RestoredState.ConfigAt;
+import io.argosy.raft.core.RestoredRaftState.IndexedMembership;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -26,7 +26,8 @@ class LostMembershipTest {
 
     private static final Path FOLDER = Path.of("/store");
     private static final Path FILE = FOLDER.resolve(MembershipFile.NAME);
-    private static final RaftConfig.Storage CONFIG = new RaftConfig.Storage(RaftConfig.Flush.FSYNC, 12 << 10, 0);
+    private static final RaftConfig.StorageConfig CONFIG =
+            new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 12 << 10, 0);
 
     private final Random random = new Random(5);
     private final FaultyDisk disk = new FaultyDisk(random);
@@ -34,8 +35,8 @@ class LostMembershipTest {
     private final Membership second = founding.withLearner(member(2));
     private final Membership third = second.withLearner(member(3));
 
-    private static Member member(int id) {
-        return new Member(new ReplicaId(id), new UUID(0, id));
+    private static RaftMember member(int id) {
+        return new RaftMember(new ReplicaId(id), new UUID(0, id));
     }
 
     private LocalStore open() throws IOException {
@@ -54,8 +55,8 @@ class LostMembershipTest {
         }
     }
 
-    private static Entry command(long index) {
-        return Entry.of(index, 1, EntryType.COMMAND, ByteBuffer.wrap(new byte[400]));
+    private static LogEntry command(long index) {
+        return LogEntry.of(index, 1, EntryType.COMMAND, ByteBuffer.wrap(new byte[400]));
     }
 
     private static void fill(LocalStore store, int count) throws IOException {
@@ -76,13 +77,13 @@ class LostMembershipTest {
 
     private static long change(LocalStore store, Membership to) throws IOException {
         long index = store.log().lastIndex() + 1;
-        store.log().append(List.of(Entry.of(index, 1, EntryType.CONFIG, to.encode())));
+        store.log().append(List.of(LogEntry.of(index, 1, EntryType.CONFIG, to.encode())));
         store.log().sync();
         return index;
     }
 
     private void loseHeaders(long firstIndexOfFile) {
-        Path file = FOLDER.resolve(Segment.name(firstIndexOfFile) + Segment.SUFFIX);
+        Path file = FOLDER.resolve(LogSegment.name(firstIndexOfFile) + LogSegment.SUFFIX);
         disk.flip(file, 100, 4);
         disk.flip(file, SegmentHeader.COPY_BYTES + 100, 4);
     }
@@ -197,11 +198,11 @@ class LostMembershipTest {
         long endBytes;
         long index;
         try (LocalStore store = open()) {
-            file = FOLDER.resolve(Segment.name(beginFile(store)) + Segment.SUFFIX);
+            file = FOLDER.resolve(LogSegment.name(beginFile(store)) + LogSegment.SUFFIX);
             store.maintain();
             endBytes = store.log().sizeBytes();
             for (String name : disk.list(FOLDER)) {
-                boolean sealed = name.endsWith(Segment.SUFFIX) && !file.endsWith(name);
+                boolean sealed = name.endsWith(LogSegment.SUFFIX) && !file.endsWith(name);
                 endBytes -= sealed ? disk.content(FOLDER.resolve(name)).length : 0;
             }
             index = change(store, second);
@@ -245,7 +246,7 @@ class LostMembershipTest {
     }
 
     private static void writeAnew(LocalStore store, IndexRange range) throws IOException {
-        try (LogPatch patch = store.beginPatch(range, 1)) {
+        try (ReplacementSegment patch = store.beginPatch(range, 1)) {
             while (!patch.isComplete()) {
                 patch.add(List.of(command(patch.nextIndex())));
             }
@@ -274,24 +275,24 @@ class LostMembershipTest {
             snapshot = new SnapshotManifest(
                     store.log().lastIndex(),
                     1,
-                    Optional.of(new ConfigAt(lost, second)),
-                    List.of(new SnapshotManifest.SnapshotFile("state", 10, Entry.crcOf(state))));
+                    Optional.of(new IndexedMembership(lost, second)),
+                    List.of(new SnapshotManifest.SnapshotFile("state", 10, LogEntry.crcOf(state))));
             IncomingSnapshot incoming = store.receiveSnapshot(snapshot);
-            assertThat(incoming.write(incoming.next(100).orElseThrow(), state, Entry.crcOf(state)))
+            assertThat(incoming.write(incoming.next(100).orElseThrow(), state, LogEntry.crcOf(state)))
                     .isTrue();
             assertThat(incoming.verify()).isTrue();
             incoming.publish(true);
         }
         FaultyDisk endIsLost = disk.copy();
-        endIsLost.lose(FOLDER.resolve(TailMark.NAME));
+        endIsLost.lose(FOLDER.resolve(LogTailMark.NAME));
         endIsLost.list(FOLDER).stream()
-                .filter(name -> Segment.firstIndex(name).orElse(0L) >= lost)
+                .filter(name -> LogSegment.firstIndex(name).orElse(0L) >= lost)
                 .forEach(name -> endIsLost.lose(FOLDER.resolve(name)));
         for (FaultyDisk each : List.of(disk, endIsLost)) {
             for (int start = 0; start < 2; start++) {
                 try (LocalStore store = open(each)) {
                     assertThat(store.restored(snapshot.index()).membership().orElseThrow())
-                            .isEqualTo(new ConfigAt(lost, second));
+                            .isEqualTo(new IndexedMembership(lost, second));
                     assertThat(store.log().damage()).isNotEmpty();
                     store.discardSnapshot();
                 }
@@ -330,17 +331,17 @@ class LostMembershipTest {
             fill(store, 1); // still the file that is written: it has no index yet, so that the start scans it
         }
         loseHeaders(lost);
-        Path file = FOLDER.resolve(Segment.name(behind) + Segment.SUFFIX);
+        Path file = FOLDER.resolve(LogSegment.name(behind) + LogSegment.SUFFIX);
         for (int i = 0; i < 512; i++) {
             disk.flip(file, SegmentHeader.BYTES + i, 255);
         }
         try (LocalStore store = open()) {
             assertThat(store.log().termKnown(behind)).isFalse();
             assertThat(store.log().termKnown(behind + 1)).isTrue();
-            try (LogPatch patch = store.beginPatch(new IndexRange(lost, behind - 1), 1)) {
+            try (ReplacementSegment patch = store.beginPatch(new IndexRange(lost, behind - 1), 1)) {
                 while (!patch.isComplete()) {
-                    patch.add(
-                            List.of(Entry.of(patch.nextIndex(), 3, EntryType.COMMAND, ByteBuffer.wrap(new byte[400]))));
+                    patch.add(List.of(
+                            LogEntry.of(patch.nextIndex(), 3, EntryType.COMMAND, ByteBuffer.wrap(new byte[400]))));
                 }
                 patch.seal();
                 assertThat(store.insert(patch)).isFalse();
@@ -371,7 +372,7 @@ class LostMembershipTest {
         changeAndLoseIt(second);
         disk.lose(FILE);
         assertThatThrownBy(this::open)
-                .isInstanceOf(DamagedStoreException.class)
+                .isInstanceOf(CorruptStoreException.class)
                 .hasMessageContaining("membership")
                 .hasMessageContaining("add it again empty");
     }
@@ -381,7 +382,7 @@ class LostMembershipTest {
         disk.lose(FILE);
         try (LocalStore store = open()) {
             long applied = store.log().lastIndex() + 1;
-            assertThatThrownBy(() -> store.restored(applied)).isInstanceOf(DamagedStoreException.class);
+            assertThatThrownBy(() -> store.restored(applied)).isInstanceOf(CorruptStoreException.class);
         }
     }
 }

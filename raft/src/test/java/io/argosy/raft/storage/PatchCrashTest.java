@@ -2,12 +2,12 @@ package io.argosy.raft.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.raft.Entry;
 import io.argosy.raft.EntryType;
-import io.argosy.raft.Member;
+import io.argosy.raft.LogEntry;
 import io.argosy.raft.Membership;
 import io.argosy.raft.RaftConfig;
-import io.argosy.raft.RaftNode.DamagedEntryException;
+import io.argosy.raft.RaftMember;
+import io.argosy.raft.RaftNode.CorruptEntryException;
 import io.argosy.raft.ReplicaId;
 import io.argosy.raft.core.IndexRange;
 import io.argosy.raft.storage.FaultyDisk.PowerLostException;
@@ -28,10 +28,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 class PatchCrashTest {
 
     private static final Path FOLDER = Path.of("/store");
-    private static final RaftConfig.Storage CONFIG = new RaftConfig.Storage(RaftConfig.Flush.FSYNC, 16 << 10, 0);
+    private static final RaftConfig.StorageConfig CONFIG =
+            new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 16 << 10, 0);
 
     private final Random random = new Random(5);
-    private final List<Entry> entries = new ArrayList<>();
+    private final List<LogEntry> entries = new ArrayList<>();
     private FaultyDisk disk = new FaultyDisk(random);
 
     private LocalStore open(FaultyDisk from) throws IOException {
@@ -41,9 +42,10 @@ class PatchCrashTest {
     /** A log of several files, with terms that change, a membership in the middle and a truncation. */
     private LocalStore writeAStory() throws IOException {
         LocalStore store = open(disk);
-        Membership members = new Membership(new UUID(7, 7), List.of(new Member(new ReplicaId(1), store.storeUuid())));
+        Membership members =
+                new Membership(new UUID(7, 7), List.of(new RaftMember(new ReplicaId(1), store.storeUuid())));
         store.adopt("g", members);
-        entries.add(Entry.of(1, 0, EntryType.CONFIG, members.encode()));
+        entries.add(LogEntry.of(1, 0, EntryType.CONFIG, members.encode()));
         for (int i = 0; i < 40; i++) {
             if (i == 25) {
                 long from = entries.size() - 3L;
@@ -53,9 +55,9 @@ class PatchCrashTest {
             byte[] payload = new byte[1500];
             random.nextBytes(payload);
             long index = entries.size() + 1L;
-            Entry entry = i == 14
-                    ? Entry.of(index, 3, EntryType.CONFIG, members.encode())
-                    : Entry.of(index, 1 + index / 6, EntryType.COMMAND, ByteBuffer.wrap(payload));
+            LogEntry entry = i == 14
+                    ? LogEntry.of(index, 3, EntryType.CONFIG, members.encode())
+                    : LogEntry.of(index, 1 + index / 6, EntryType.COMMAND, ByteBuffer.wrap(payload));
             entries.add(entry);
             store.log().append(List.of(entry));
             store.log().sync();
@@ -66,18 +68,18 @@ class PatchCrashTest {
 
     private static List<String> logs(FaultyDisk disk) {
         return disk.list(FOLDER).stream()
-                .filter(n -> n.endsWith(Segment.SUFFIX))
+                .filter(n -> n.endsWith(LogSegment.SUFFIX))
                 .toList();
     }
 
     /** What LogFetch does, with the list in place of peers. */
     private void repair(LocalStore store) throws IOException {
-        while (!store.log().damage().isEmpty() || !store.log().worn().isEmpty()) {
+        while (!store.log().damage().isEmpty() || !store.log().degradedFiles().isEmpty()) {
             if (store.log().patchRanges().isEmpty()) {
                 store.sealDamaged();
             }
             IndexRange range = store.log().patchRanges().get(0);
-            try (LogPatch patch = store.beginPatch(range, termOf(range.from() - 1))) {
+            try (ReplacementSegment patch = store.beginPatch(range, termOf(range.from() - 1))) {
                 while (!patch.isComplete()) {
                     patch.add(List.of(entries.get((int) patch.nextIndex() - 1)));
                 }
@@ -97,12 +99,12 @@ class PatchCrashTest {
         assertThat(log.lastIndex()).as(what).isGreaterThanOrEqualTo(entries.size());
         assertThat(log.firstIndex()).as(what).isEqualTo(firstIndex);
         int damaged = 0;
-        for (Entry entry : entries.subList((int) firstIndex - 1, entries.size())) {
+        for (LogEntry entry : entries.subList((int) firstIndex - 1, entries.size())) {
             try {
-                Entry found = log.read(entry.index(), 1).get(0);
+                LogEntry found = log.read(entry.index(), 1).get(0);
                 assertThat(found.term()).as(what).isEqualTo(entry.term());
                 assertThat(found.payload()).as(what).isEqualTo(entry.payload());
-            } catch (DamagedEntryException e) {
+            } catch (CorruptEntryException e) {
                 damaged++;
             }
         }
@@ -128,7 +130,8 @@ class PatchCrashTest {
             hurt.hurt(hurtDisk, FOLDER.resolve(logs.get(segment < 0 ? logs.size() + segment : segment)));
             LocalStore store = open(hurtDisk);
             readAll(store);
-            assertThat(store.log().damage().isEmpty() && store.log().worn().isEmpty())
+            assertThat(store.log().damage().isEmpty()
+                            && store.log().degradedFiles().isEmpty())
                     .as(where)
                     .isFalse();
             hurtDisk.losePowerAt(cut);
@@ -151,8 +154,8 @@ class PatchCrashTest {
             LocalStore again = open(after);
             readAll(again);
             int damaged = check(again, 1, where);
-            sawOld |= damaged > 0 || !again.log().worn().isEmpty();
-            sawNew |= damaged == 0 && again.log().worn().isEmpty();
+            sawOld |= damaged > 0 || !again.log().degradedFiles().isEmpty();
+            sawNew |= damaged == 0 && again.log().degradedFiles().isEmpty();
             if (finished) {
                 assertThat(again.log().damage()).as(where).isEmpty();
             }
@@ -167,7 +170,9 @@ class PatchCrashTest {
             readAll(last);
             assertThat(check(last, 1, where)).as(where).isZero();
             assertThat(last.log().damage()).as(where).isEmpty();
-            assertThat(after.list(FOLDER.resolve(LogPatch.FOLDER))).as(where).isEmpty();
+            assertThat(after.list(FOLDER.resolve(ReplacementSegment.FOLDER)))
+                    .as(where)
+                    .isEmpty();
             last.close();
         }
         assertThat(sawNew).as(what).isTrue();
@@ -175,7 +180,7 @@ class PatchCrashTest {
     }
 
     private static void readAll(LocalStore store) throws IOException {
-        StoreCheck check = store.beginCheck();
+        LogVerifier check = store.beginCheck();
         while (!check.isDone()) {
             check.step(1 << 20);
         }
@@ -232,10 +237,11 @@ class PatchCrashTest {
                 LocalStore store = open(hurt);
                 readAll(store);
                 IndexRange range = store.log().patchRanges().get(0);
-                try (LogPatch patch = store.beginPatch(range, termOf(range.from() - 1))) {
+                try (ReplacementSegment patch = store.beginPatch(range, termOf(range.from() - 1))) {
                     patch.add(entries.subList((int) range.from() - 1, (int) range.to()));
                     patch.seal();
-                    Path file = FOLDER.resolve(LogPatch.FOLDER).resolve(Segment.name(range.from()) + Segment.SUFFIX);
+                    Path file = FOLDER.resolve(ReplacementSegment.FOLDER)
+                            .resolve(LogSegment.name(range.from()) + LogSegment.SUFFIX);
                     if (at >= hurt.content(file).length) {
                         continue;
                     }
@@ -289,11 +295,11 @@ class PatchCrashTest {
                 gone.add(logs.get(i));
             }
         }
-        List<Entry> before = List.copyOf(entries);
+        List<LogEntry> before = List.copyOf(entries);
         boolean sawOld = false;
         Set<Long> indexes = new TreeSet<>(List.of((long) before.size()));
         for (String name : logs) {
-            long begins = Segment.firstIndex(name).orElseThrow();
+            long begins = LogSegment.firstIndex(name).orElseThrow();
             indexes.addAll(List.of(begins - 1, begins, begins + 1));
         }
         // Entry 1 comes from the store's identity.
@@ -345,7 +351,7 @@ class PatchCrashTest {
     private void goOn(LocalStore store) throws IOException {
         for (int i = 0; i < 15; i++) {
             long index = entries.size() + 1L;
-            entries.add(Entry.of(index, 20, EntryType.COMMAND, ByteBuffer.wrap(new byte[1500])));
+            entries.add(LogEntry.of(index, 20, EntryType.COMMAND, ByteBuffer.wrap(new byte[1500])));
             store.log().append(entries.subList((int) index - 1, (int) index));
             store.log().sync();
         }
@@ -393,7 +399,7 @@ class PatchCrashTest {
     }
 
     private void prepend(LocalStore store, long from, long to) throws IOException {
-        try (LogPatch patch = store.beginPatch(new IndexRange(from, to), termOf(from - 1))) {
+        try (ReplacementSegment patch = store.beginPatch(new IndexRange(from, to), termOf(from - 1))) {
             patch.add(entries.subList((int) from - 1, (int) to));
             patch.seal();
             assertThat(store.insert(patch)).isTrue();

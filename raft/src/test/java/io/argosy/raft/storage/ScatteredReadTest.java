@@ -3,12 +3,12 @@ package io.argosy.raft.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.argosy.raft.Entry;
 import io.argosy.raft.EntryType;
-import io.argosy.raft.Member;
+import io.argosy.raft.LogEntry;
 import io.argosy.raft.Membership;
 import io.argosy.raft.RaftConfig;
-import io.argosy.raft.RaftNode.DamagedEntryException;
+import io.argosy.raft.RaftMember;
+import io.argosy.raft.RaftNode.CorruptEntryException;
 import io.argosy.raft.RaftNode.TrimmedException;
 import io.argosy.raft.ReplicaId;
 import java.io.IOException;
@@ -31,7 +31,8 @@ class ScatteredReadTest {
 
     private static final Path FOLDER = Path.of("/store");
     private static final int SEGMENT_BYTES = 1 << 20;
-    private static final RaftConfig.Storage CONFIG = new RaftConfig.Storage(RaftConfig.Flush.FSYNC, SEGMENT_BYTES, 0);
+    private static final RaftConfig.StorageConfig CONFIG =
+            new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, SEGMENT_BYTES, 0);
 
     private final Random random = new Random(7);
     private final List<byte[]> payloads = new ArrayList<>();
@@ -44,7 +45,7 @@ class ScatteredReadTest {
     void write() throws IOException {
         store = open();
         Membership membership =
-                new Membership(UUID.randomUUID(), List.of(new Member(new ReplicaId(1), store.storeUuid())));
+                new Membership(UUID.randomUUID(), List.of(new RaftMember(new ReplicaId(1), store.storeUuid())));
         store.adopt("g", membership);
         payloads.add(bytesOf(membership.encode()));
         while (store.log().sizeBytes() < 4L * SEGMENT_BYTES) {
@@ -74,12 +75,12 @@ class ScatteredReadTest {
     }
 
     private void append(int count) throws IOException {
-        List<Entry> batch = new ArrayList<>();
+        List<LogEntry> batch = new ArrayList<>();
         for (int i = 0; i < count; i++) {
             byte[] payload = new byte[random.nextInt(random.nextInt(8) == 0 ? 100_000 : 3_000)];
             random.nextBytes(payload);
             payloads.add(payload);
-            batch.add(Entry.of(payloads.size(), payloads.size(), EntryType.COMMAND, ByteBuffer.wrap(payload)));
+            batch.add(LogEntry.of(payloads.size(), payloads.size(), EntryType.COMMAND, ByteBuffer.wrap(payload)));
         }
         store.log().append(batch);
     }
@@ -92,9 +93,9 @@ class ScatteredReadTest {
                 long[] indexes = every(density);
                 int reads = 0;
                 for (int at = 0; at < indexes.length; reads++) {
-                    List<Entry> entries = store.log().read(indexes, at, indexes.length, room);
+                    List<LogEntry> entries = store.log().read(indexes, at, indexes.length, room);
                     assertThat(entries).isNotEmpty();
-                    for (Entry entry : entries) {
+                    for (LogEntry entry : entries) {
                         assertThat(entry.index()).isEqualTo(indexes[at]);
                         assertThat(bytesOf(entry.payload())).isEqualTo(payloads.get((int) indexes[at] - 1));
                         at++;
@@ -107,12 +108,12 @@ class ScatteredReadTest {
 
     @Test
     void aLogThatWasOpenedAgainAndKnowsOnlyItsRecordsIsReadTheSame() throws IOException {
-        List<Entry> record = new ArrayList<>();
+        List<LogEntry> record = new ArrayList<>();
         for (int i = 0; i < 60; i++) {
             byte[] payload = new byte[i % 3 == 0 ? 60_000 : random.nextInt(2_000)];
             random.nextBytes(payload);
             payloads.add(payload);
-            record.add(Entry.of(payloads.size(), 1_000_000, EntryType.COMMAND, ByteBuffer.wrap(payload)));
+            record.add(LogEntry.of(payloads.size(), 1_000_000, EntryType.COMMAND, ByteBuffer.wrap(payload)));
         }
         store.log().append(record);
         store.log().sync();
@@ -127,9 +128,9 @@ class ScatteredReadTest {
         long[] indexes = every(1);
         ByteBuffer room = ByteBuffer.allocateDirect(2 * SEGMENT_BYTES);
 
-        List<Entry> entries = store.log().read(indexes, 10, indexes.length, room);
+        List<LogEntry> entries = store.log().read(indexes, 10, indexes.length, room);
 
-        long bytes = entries.stream().mapToLong(Entry::frameBytes).sum();
+        long bytes = entries.stream().mapToLong(LogEntry::frameBytes).sum();
         assertThat(bytes).isGreaterThan(SEGMENT_BYTES / 2);
         assertThat(store.log().read(indexes, 10, 13, room)).hasSize(3);
     }
@@ -165,10 +166,10 @@ class ScatteredReadTest {
         for (int at = 0; at < indexes.length; ) {
             if (indexes[at] == damaged) {
                 assertThatThrownBy(() -> store.log().read(indexes, place - 1, indexes.length, room))
-                        .isInstanceOf(DamagedEntryException.class);
+                        .isInstanceOf(CorruptEntryException.class);
                 at++;
             }
-            List<Entry> entries = store.log().read(indexes, at, indexes.length, room);
+            List<LogEntry> entries = store.log().read(indexes, at, indexes.length, room);
             entries.forEach(entry -> found.add(entry.index()));
             at += entries.size();
         }
@@ -187,10 +188,10 @@ class ScatteredReadTest {
         long[] indexes = {damaged - 2, damaged - 1, damaged, damaged + 1};
         ByteBuffer room = ByteBuffer.allocate(SEGMENT_BYTES);
 
-        List<Entry> entries = store.log().read(indexes, 0, 4, room);
+        List<LogEntry> entries = store.log().read(indexes, 0, 4, room);
 
-        assertThat(entries).extracting(Entry::index).containsExactly(damaged - 2L, damaged - 1L);
-        assertThatThrownBy(() -> store.log().read(indexes, 2, 4, room)).isInstanceOf(DamagedEntryException.class);
+        assertThat(entries).extracting(LogEntry::index).containsExactly(damaged - 2L, damaged - 1L);
+        assertThatThrownBy(() -> store.log().read(indexes, 2, 4, room)).isInstanceOf(CorruptEntryException.class);
         assertThat(store.log().damage()).isNotEmpty();
         assertThat(store.log().read(indexes, 3, 4, room)).hasSize(1);
     }

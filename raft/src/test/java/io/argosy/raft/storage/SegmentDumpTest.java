@@ -2,8 +2,8 @@ package io.argosy.raft.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.raft.Entry;
 import io.argosy.raft.EntryType;
+import io.argosy.raft.LogEntry;
 import io.argosy.raft.RaftConfig;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -17,27 +17,27 @@ import org.junit.jupiter.api.Test;
 class SegmentDumpTest {
 
     private static final Path FOLDER = Path.of("/store");
-    private static final Path FILE = FOLDER.resolve(Segment.name(1) + Segment.SUFFIX);
+    private static final Path FILE = FOLDER.resolve(LogSegment.name(1) + LogSegment.SUFFIX);
 
     private final FaultyDisk disk = new FaultyDisk(new Random(3));
 
-    private List<SegmentDump.Item> dump() throws IOException {
-        List<SegmentDump.Item> items = new ArrayList<>();
+    private List<SegmentDump.DumpItem> dump() throws IOException {
+        List<SegmentDump.DumpItem> items = new ArrayList<>();
         SegmentDump.read(disk, FILE, items::add);
         return items;
     }
 
     private void write() throws IOException {
-        RaftConfig.Storage config = new RaftConfig.Storage(RaftConfig.Flush.FSYNC, 1 << 20, 0);
+        RaftConfig.StorageConfig config = new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 1 << 20, 0);
         LocalStore store = LocalStore.openStepped(disk, FOLDER, config, UUID::randomUUID);
         ByteBuffer payload = ByteBuffer.wrap(new byte[600]);
         store.log()
                 .append(List.of(
-                        Entry.of(1, 1, EntryType.NOOP, ByteBuffer.allocate(0)),
-                        Entry.of(2, 1, EntryType.COMMAND, payload)));
+                        LogEntry.of(1, 1, EntryType.NOOP, ByteBuffer.allocate(0)),
+                        LogEntry.of(2, 1, EntryType.COMMAND, payload)));
         store.log().sync();
         store.log().truncateFrom(2);
-        store.log().append(List.of(Entry.of(2, 2, EntryType.COMMAND, payload)));
+        store.log().append(List.of(LogEntry.of(2, 2, EntryType.COMMAND, payload)));
         store.log().sync();
         store.maintain();
         store.close();
@@ -47,12 +47,12 @@ class SegmentDumpTest {
     void listsEverythingInOrderOfPosition() throws IOException {
         write();
 
-        List<SegmentDump.Item> items = dump();
+        List<SegmentDump.DumpItem> items = dump();
 
         assertThat(items)
                 .extracting(i -> (Object) i.getClass().getSimpleName())
                 .containsExactly("Segment", "RecordHead", "Found", "Found", "Truncation", "RecordHead", "Found");
-        assertThat(((SegmentDump.Found) items.get(6)).entry().term()).isEqualTo(2);
+        assertThat(((SegmentDump.IntactEntry) items.get(6)).entry().term()).isEqualTo(2);
         assertThat(items).isSortedAccordingTo((a, b) -> Long.compare(a.position(), b.position()));
     }
 
@@ -64,10 +64,10 @@ class SegmentDumpTest {
             file.write(new ByteBuffer[] {ByteBuffer.wrap(new byte[] {1, 2, 3})}, 1, end + 5_000L);
         }
 
-        List<SegmentDump.Item> items = dump();
+        List<SegmentDump.DumpItem> items = dump();
 
-        assertThat(items).filteredOn(SegmentDump.Damaged.class::isInstance).isEmpty();
-        assertThat(items.get(items.size() - 1)).isInstanceOf(SegmentDump.Rest.class);
+        assertThat(items).filteredOn(SegmentDump.CorruptData.class::isInstance).isEmpty();
+        assertThat(items.get(items.size() - 1)).isInstanceOf(SegmentDump.TrailingData.class);
     }
 
     @Test
@@ -76,7 +76,7 @@ class SegmentDumpTest {
         disk.flip(FILE, SegmentHeader.BYTES + 300, 1);
         disk.flip(FILE, SegmentHeader.BYTES + 1024 + 3, 1);
 
-        List<SegmentDump.Item> items = dump();
+        List<SegmentDump.DumpItem> items = dump();
 
         assertThat(items)
                 .extracting(i -> (Object) i.getClass().getSimpleName())

@@ -3,16 +3,16 @@ package io.argosy.raft.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.argosy.raft.Entry;
 import io.argosy.raft.EntryType;
-import io.argosy.raft.Member;
+import io.argosy.raft.LogEntry;
 import io.argosy.raft.Membership;
 import io.argosy.raft.RaftConfig;
+import io.argosy.raft.RaftMember;
 import io.argosy.raft.ReplicaId;
-import io.argosy.raft.core.RestoredState;
-import io.argosy.raft.core.RestoredState.ConfigAt;
+import io.argosy.raft.core.RestoredRaftState;
+import io.argosy.raft.core.RestoredRaftState.IndexedMembership;
 import io.argosy.raft.storage.FaultyDisk.PowerLostException;
-import io.argosy.raft.storage.IncomingSnapshot.Part;
+import io.argosy.raft.storage.IncomingSnapshot.FileChunk;
 import io.argosy.raft.storage.SnapshotManifest.SnapshotFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -44,9 +44,10 @@ class SnapshotStoreTest {
             byte[] bytes = new byte[sizes[i]];
             random.nextBytes(bytes);
             contents.add(bytes);
-            files.add(new SnapshotFile("00000" + i + ".sst", bytes.length, Entry.crcOf(ByteBuffer.wrap(bytes))));
+            files.add(new SnapshotFile("00000" + i + ".sst", bytes.length, LogEntry.crcOf(ByteBuffer.wrap(bytes))));
         }
-        return new SnapshotManifest(INDEX, TERM, Optional.of(new ConfigAt(40, membership(new UUID(1, 1)))), files);
+        return new SnapshotManifest(
+                INDEX, TERM, Optional.of(new IndexedMembership(40, membership(new UUID(1, 1)))), files);
     }
 
     private UUID uuid() {
@@ -54,12 +55,12 @@ class SnapshotStoreTest {
     }
 
     private static Membership membership(UUID store) {
-        return new Membership(new UUID(7, 7), List.of(new Member(new ReplicaId(1), store)));
+        return new Membership(new UUID(7, 7), List.of(new RaftMember(new ReplicaId(1), store)));
     }
 
     private LocalStore open(Disk disk) throws IOException {
         return LocalStore.openStepped(
-                disk, FOLDER, new RaftConfig.Storage(RaftConfig.Flush.FSYNC, 12 << 10, 0), this::uuid);
+                disk, FOLDER, new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 12 << 10, 0), this::uuid);
     }
 
     /** A store with a log of several segments, the last entries of which the group gave up. */
@@ -73,21 +74,23 @@ class SnapshotStoreTest {
     private static void append(LocalStore store, long from, long to, long term) throws IOException {
         for (long index = from; index <= to; index++) {
             byte[] payload = new byte[400];
-            store.log().append(List.of(Entry.of(index, term, EntryType.COMMAND, ByteBuffer.wrap(payload))));
+            store.log().append(List.of(LogEntry.of(index, term, EntryType.COMMAND, ByteBuffer.wrap(payload))));
             store.log().sync();
         }
     }
 
     private IncomingSnapshot receive(LocalStore store) throws IOException {
         IncomingSnapshot incoming = store.receiveSnapshot(manifest);
-        for (Optional<Part> part = incoming.next(CHUNK_BYTES); part.isPresent(); part = incoming.next(CHUNK_BYTES)) {
+        for (Optional<FileChunk> part = incoming.next(CHUNK_BYTES);
+                part.isPresent();
+                part = incoming.next(CHUNK_BYTES)) {
             ByteBuffer bytes = bytes(part.get());
-            assertThat(incoming.write(part.get(), bytes, Entry.crcOf(bytes))).isTrue();
+            assertThat(incoming.write(part.get(), bytes, LogEntry.crcOf(bytes))).isTrue();
         }
         return incoming;
     }
 
-    private ByteBuffer bytes(Part part) {
+    private ByteBuffer bytes(FileChunk part) {
         return ByteBuffer.wrap(contents.get(part.file()), (int) part.offset(), part.bytes());
     }
 
@@ -142,7 +145,7 @@ class SnapshotStoreTest {
                 sawPublished = true;
                 assertThat(discarded).isFalse();
                 assertThat(store.publishedSnapshot()).contains(manifest);
-                requireWhole(disk, store.snapshotFolder());
+                requireWhole(disk, store.snapshotDirectory());
                 requireBegunBehindTheSnapshot(store, INDEX);
                 store.discardSnapshot();
                 append(store, INDEX + 1, INDEX + 2, TERM);
@@ -153,10 +156,10 @@ class SnapshotStoreTest {
                 assertThat(discarded).isFalse();
                 assertThat(store.log().lastIndex()).isEqualTo(60);
                 assertThat(store.log().damage()).isEmpty();
-                assertThat(disk.list(store.snapshotFolder())).isEmpty();
+                assertThat(disk.list(store.snapshotDirectory())).isEmpty();
             } else {
                 requireBegunBehindTheSnapshot(store, store.log().lastIndex());
-                assertThat(disk.list(store.snapshotFolder())).isEmpty();
+                assertThat(disk.list(store.snapshotDirectory())).isEmpty();
             }
         }
         assertThat(sawOld).isTrue();
@@ -167,8 +170,8 @@ class SnapshotStoreTest {
         assertThat(store.log().firstIndex()).isEqualTo(INDEX + 1);
         assertThat(store.log().lastIndex()).isEqualTo(lastIndex);
         assertThat(store.log().damage()).isEmpty();
-        RestoredState restored = store.restored(INDEX);
-        assertThat(restored.terms().get(0)).isEqualTo(new RestoredState.TermStart(INDEX, TERM));
+        RestoredRaftState restored = store.restored(INDEX);
+        assertThat(restored.terms().get(0)).isEqualTo(new RestoredRaftState.TermStart(INDEX, TERM));
         assertThat(restored.membership().orElseThrow().index()).isEqualTo(40);
     }
 
@@ -177,15 +180,15 @@ class SnapshotStoreTest {
         FaultyDisk disk = new FaultyDisk(random);
         LocalStore store = storeWithLog(disk);
         IncomingSnapshot incoming = store.receiveSnapshot(manifest);
-        Part first = incoming.next(CHUNK_BYTES).orElseThrow();
-        assertThat(incoming.write(first, bytes(first), Entry.crcOf(bytes(first))))
+        FileChunk first = incoming.next(CHUNK_BYTES).orElseThrow();
+        assertThat(incoming.write(first, bytes(first), LogEntry.crcOf(bytes(first))))
                 .isTrue();
 
-        Part second = incoming.next(CHUNK_BYTES).orElseThrow();
+        FileChunk second = incoming.next(CHUNK_BYTES).orElseThrow();
 
-        assertThat(second).isEqualTo(new Part(0, CHUNK_BYTES, CHUNK_BYTES));
+        assertThat(second).isEqualTo(new FileChunk(0, CHUNK_BYTES, CHUNK_BYTES));
         // What was sent twice, or for another place, is not written.
-        assertThat(incoming.write(first, bytes(first), Entry.crcOf(bytes(first))))
+        assertThat(incoming.write(first, bytes(first), LogEntry.crcOf(bytes(first))))
                 .isFalse();
         assertThat(incoming.next(CHUNK_BYTES)).contains(second);
         assertThat(incoming.receivedBytes()).isEqualTo(CHUNK_BYTES);
@@ -197,8 +200,8 @@ class SnapshotStoreTest {
         FaultyDisk disk = new FaultyDisk(random);
         LocalStore store = storeWithLog(disk);
         IncomingSnapshot incoming = store.receiveSnapshot(manifest);
-        Part part = incoming.next(100).orElseThrow();
-        int crc = Entry.crcOf(bytes(part));
+        FileChunk part = incoming.next(100).orElseThrow();
+        int crc = LogEntry.crcOf(bytes(part));
         for (int bit = 0; bit < part.bytes() * 8; bit++) {
             byte[] flipped = new byte[part.bytes()];
             bytes(part).get(flipped);
@@ -217,7 +220,7 @@ class SnapshotStoreTest {
         IncomingSnapshot incoming = receive(store);
         assertThat(incoming.verify()).isTrue();
 
-        disk.flip(store.snapshotFolder().resolve("000003.sst"), 1234, 4);
+        disk.flip(store.snapshotDirectory().resolve("000003.sst"), 1234, 4);
 
         assertThat(incoming.verify()).isFalse();
     }
@@ -231,8 +234,8 @@ class SnapshotStoreTest {
         store.close();
         open(whole.copy()).close();
         List<Path> files = new ArrayList<>(List.of(FOLDER.resolve(IncomingSnapshot.MANIFEST)));
-        whole.list(store.snapshotFolder())
-                .forEach(name -> files.add(store.snapshotFolder().resolve(name)));
+        whole.list(store.snapshotDirectory())
+                .forEach(name -> files.add(store.snapshotDirectory().resolve(name)));
         for (Path file : files) {
             int size = whole.content(file).length;
             for (int at = 0; at < size; at++) {
@@ -246,7 +249,7 @@ class SnapshotStoreTest {
                 for (FaultyDisk hurt : List.of(flipped, cut)) {
                     assertThatThrownBy(() -> open(hurt))
                             .as("%s at %d", file, at)
-                            .isInstanceOf(DamagedStoreException.class)
+                            .isInstanceOf(CorruptStoreException.class)
                             .hasMessageContaining("remove the replica from its group and add it again");
                 }
             }
@@ -258,7 +261,7 @@ class SnapshotStoreTest {
                 assertThat(old.log().lastIndex()).isEqualTo(60);
                 old.close();
             } else {
-                assertThatThrownBy(() -> open(lost)).isInstanceOf(DamagedStoreException.class);
+                assertThatThrownBy(() -> open(lost)).isInstanceOf(CorruptStoreException.class);
             }
         }
     }
@@ -286,7 +289,7 @@ class SnapshotStoreTest {
     void whatIsOfferedIsReadInParts() throws IOException {
         FaultyDisk disk = new FaultyDisk(random);
         LocalStore store = storeWithLog(disk);
-        Path folder = store.checkpointFolder();
+        Path folder = store.checkpointDirectory();
         for (int i = 0; i < contents.size(); i++) {
             try (Disk.DiskFile file = disk.open(folder.resolve("00000" + i + ".sst"), true)) {
                 file.write(new ByteBuffer[] {ByteBuffer.wrap(contents.get(i))}, 1, 0);
@@ -313,19 +316,19 @@ class SnapshotStoreTest {
         LocalStore store = storeWithLog(new FaultyDisk(random));
         Membership second = membership(uuid());
         Membership third = membership(uuid());
-        store.log().append(List.of(Entry.of(61, 1, EntryType.CONFIG, second.encode())));
+        store.log().append(List.of(LogEntry.of(61, 1, EntryType.CONFIG, second.encode())));
         append(store, 62, 70, 1);
-        store.log().append(List.of(Entry.of(71, 1, EntryType.CONFIG, third.encode())));
+        store.log().append(List.of(LogEntry.of(71, 1, EntryType.CONFIG, third.encode())));
         store.log().sync();
 
-        assertThat(membershipOffered(store, 60)).isEqualTo(new ConfigAt(1, membership(store.storeUuid())));
-        assertThat(membershipOffered(store, 61)).isEqualTo(new ConfigAt(61, second));
-        assertThat(membershipOffered(store, 70)).isEqualTo(new ConfigAt(61, second));
-        assertThat(membershipOffered(store, 71)).isEqualTo(new ConfigAt(71, third));
+        assertThat(membershipOffered(store, 60)).isEqualTo(new IndexedMembership(1, membership(store.storeUuid())));
+        assertThat(membershipOffered(store, 61)).isEqualTo(new IndexedMembership(61, second));
+        assertThat(membershipOffered(store, 70)).isEqualTo(new IndexedMembership(61, second));
+        assertThat(membershipOffered(store, 71)).isEqualTo(new IndexedMembership(71, third));
     }
 
-    private static ConfigAt membershipOffered(LocalStore store, long index) throws IOException {
-        store.checkpointFolder();
+    private static IndexedMembership membershipOffered(LocalStore store, long index) throws IOException {
+        store.checkpointDirectory();
         try (OutgoingSnapshot offered = store.offerSnapshot(index)) {
             return offered.manifest().config().orElseThrow();
         }

@@ -1,7 +1,7 @@
 package io.argosy.raft.storage;
 
-import io.argosy.raft.Entry;
 import io.argosy.raft.EntryType;
+import io.argosy.raft.LogEntry;
 import io.argosy.raft.RaftConfig;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -36,16 +36,16 @@ final class StorageBench {
     }
 
     private static LocalStore open(Path folder, boolean keeper, long segmentBytes) throws IOException {
-        RaftConfig.Storage config = new RaftConfig.Storage(RaftConfig.Flush.FSYNC, segmentBytes, 0);
+        RaftConfig.StorageConfig config = new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, segmentBytes, 0);
         return keeper
                 ? LocalStore.open(new FileSystemDisk(), folder, config, UUID::randomUUID)
                 : LocalStore.openStepped(new FileSystemDisk(), folder, config, UUID::randomUUID);
     }
 
-    private static List<Entry> batch(long from, int count, ByteBuffer payload, int crc) {
-        List<Entry> result = new ArrayList<>(count);
+    private static List<LogEntry> batch(long from, int count, ByteBuffer payload, int crc) {
+        List<LogEntry> result = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {
-            result.add(Entry.of(from + i, 1, EntryType.COMMAND, payload, crc));
+            result.add(LogEntry.of(from + i, 1, EntryType.COMMAND, payload, crc));
         }
         return result;
     }
@@ -54,7 +54,7 @@ final class StorageBench {
         Path folder = root.resolve("bench-" + UUID.randomUUID());
         ByteBuffer payload = ByteBuffer.allocate(bytes);
         Arrays.fill(payload.array(), (byte) 7);
-        int crc = Entry.crcOf(payload);
+        int crc = LogEntry.crcOf(payload);
         List<Long> took = new ArrayList<>();
         try (LocalStore store = open(folder, keeper, 1L << 30)) {
             long start = System.nanoTime();
@@ -62,7 +62,7 @@ final class StorageBench {
             long end = warm + nanos;
             long now = start;
             while (now < end) {
-                List<Entry> entries = batch(store.log().lastIndex() + 1, count, payload, crc);
+                List<LogEntry> entries = batch(store.log().lastIndex() + 1, count, payload, crc);
                 long before = System.nanoTime();
                 store.log().append(entries);
                 store.log().sync();
@@ -92,7 +92,7 @@ final class StorageBench {
     private static void opening(Path root) throws IOException {
         Path folder = root.resolve("bench-open");
         ByteBuffer payload = ByteBuffer.allocate(8192);
-        int crc = Entry.crcOf(payload);
+        int crc = LogEntry.crcOf(payload);
         try (LocalStore store = open(folder, false, 256L << 20)) {
             while (store.log().sizeBytes() < 4L << 30) {
                 store.log().append(batch(store.log().lastIndex() + 1, 128, payload, crc));

@@ -3,8 +3,8 @@ package io.argosy.raft.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.argosy.raft.Entry;
 import io.argosy.raft.EntryType;
+import io.argosy.raft.LogEntry;
 import io.argosy.raft.RaftConfig;
 import io.argosy.raft.ReplicaId;
 import io.argosy.raft.core.HardState;
@@ -29,14 +29,14 @@ class UnsyncedStoreTest {
 
     private LocalStore open() throws IOException {
         return LocalStore.openStepped(
-                disk, FOLDER, RaftConfig.Storage.DEFAULT, () -> new UUID(random.nextLong(), random.nextLong()));
+                disk, FOLDER, RaftConfig.StorageConfig.DEFAULT, () -> new UUID(random.nextLong(), random.nextLong()));
     }
 
     private LocalStore written() throws IOException {
         LocalStore store = open();
         store.saveHardState(STATE);
         store.allowUnsynced(true);
-        store.log().append(List.of(Entry.of(1, 4, EntryType.COMMAND, ByteBuffer.allocate(2_000))));
+        store.log().append(List.of(LogEntry.of(1, 4, EntryType.COMMAND, ByteBuffer.allocate(2_000))));
         return store;
     }
 

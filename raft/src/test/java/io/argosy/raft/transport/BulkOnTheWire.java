@@ -24,8 +24,9 @@ public final class BulkOnTheWire {
      *
      * @param flippedBit of the file's or the log's bytes, counted from their beginning and round again; none if empty
      */
-    public static Bulk.Answer carry(Bulk.Answer answer, OptionalInt flippedBit) throws NoticedException {
-        BulkResponse sent = BulkCodec.encode(answer);
+    public static BulkTransfer.Response carry(BulkTransfer.Response answer, OptionalInt flippedBit)
+            throws NoticedException {
+        BulkResponse sent = BulkTransferCodec.encode(answer);
         try {
             BulkResponse.Builder arrived = BulkResponse.parseFrom(sent.toByteString()).toBuilder();
             if (flippedBit.isPresent()) {
@@ -36,8 +37,8 @@ public final class BulkOnTheWire {
                     arrived.getLogBuilder().setEntries(flip(arrived.getLog().getEntries(), bit));
                 }
             }
-            return BulkCodec.decode(arrived.build());
-        } catch (InvalidProtocolBufferException | FrameCodec.BadFrameException e) {
+            return BulkTransferCodec.decode(arrived.build());
+        } catch (InvalidProtocolBufferException | RaftFrameCodec.BadFrameException e) {
             throw new NoticedException(e);
         }
     }

@@ -8,15 +8,15 @@ import io.argosy.proto.v1.AppendRequest;
 import io.argosy.proto.v1.RaftFrame;
 import io.argosy.proto.v1.RaftPeerGrpc;
 import io.argosy.proto.v1.StreamOpen;
-import io.argosy.raft.Entry;
 import io.argosy.raft.EntryType;
 import io.argosy.raft.FreePort;
 import io.argosy.raft.GroupClock;
-import io.argosy.raft.Member;
+import io.argosy.raft.LogEntry;
 import io.argosy.raft.Membership;
 import io.argosy.raft.RaftConfig;
+import io.argosy.raft.RaftMember;
 import io.argosy.raft.ReplicaId;
-import io.argosy.raft.core.Message;
+import io.argosy.raft.core.RaftMessage;
 import io.argosy.raft.transport.PeerTransport.StoreDescription;
 import io.argosy.wire.auth.ClusterSecret;
 import io.argosy.wire.auth.PeerProver;
@@ -54,8 +54,8 @@ class GrpcPeerTransportTest {
     private final Map<ReplicaId, InetSocketAddress> addresses =
             new HashMap<>(Map.of(ONE, FreePort.address(), TWO, FreePort.address()));
     private final Map<ReplicaId, Duration> clocksAhead = new HashMap<>();
-    private final Member first = new Member(ONE, new UUID(1, 1));
-    private final Member second = new Member(TWO, new UUID(2, 2));
+    private final RaftMember first = new RaftMember(ONE, new UUID(1, 1));
+    private final RaftMember second = new RaftMember(TWO, new UUID(2, 2));
     private final Membership group = new Membership(new UUID(7, 7), List.of(first, second));
     private final List<PeerTransport> started = new ArrayList<>();
 
@@ -72,12 +72,12 @@ class GrpcPeerTransportTest {
         return Optional.ofNullable(addresses.get(replica)).orElseThrow();
     }
 
-    private GrpcPeerTransport start(Member self, ClusterSecret secret, RecordingListener listener) {
+    private GrpcPeerTransport start(RaftMember self, ClusterSecret secret, RecordingListener listener) {
         return start(self, secret, listener, address(self.id()));
     }
 
     private GrpcPeerTransport start(
-            Member self, ClusterSecret secret, RecordingListener listener, InetSocketAddress listen) {
+            RaftMember self, ClusterSecret secret, RecordingListener listener, InetSocketAddress listen) {
         Map<ReplicaId, InetSocketAddress> known = new HashMap<>(addresses);
         known.put(self.id(), listen);
         RaftConfig config = new RaftConfig(
@@ -86,9 +86,9 @@ class GrpcPeerTransportTest {
                 known,
                 listen,
                 Path.of("unused"),
-                RaftConfig.Timing.DEFAULT,
-                RaftConfig.Limits.DEFAULT,
-                RaftConfig.Storage.DEFAULT);
+                RaftConfig.ElectionTiming.DEFAULT,
+                RaftConfig.ReplicationLimits.DEFAULT,
+                RaftConfig.StorageConfig.DEFAULT);
         Duration ahead = Optional.ofNullable(clocksAhead.get(self.id())).orElse(Duration.ZERO);
         GrpcPeerTransport transport = new GrpcPeerTransport(
                 config,
@@ -106,28 +106,28 @@ class GrpcPeerTransportTest {
         await().atMost(PATIENCE).until(() -> !listener.sessions.isEmpty());
     }
 
-    private static Entry entry(long index, String payload) {
-        return Entry.of(index, 3, EntryType.COMMAND, ByteBuffer.wrap(payload.getBytes(StandardCharsets.UTF_8)));
+    private static LogEntry entry(long index, String payload) {
+        return LogEntry.of(index, 3, EntryType.COMMAND, ByteBuffer.wrap(payload.getBytes(StandardCharsets.UTF_8)));
     }
 
-    private static List<Message> oneOfEach() {
+    private static List<RaftMessage> oneOfEach() {
         return List.of(
-                new Message.VoteRequest(5, 10, 4, true, false, true, false),
-                new Message.VoteResponse(5, false, true, Message.Refusal.LOG_BEHIND),
-                new Message.AppendRequest(5, 0, 0, 0, 99, List.of(), true),
-                new Message.AppendResponse(5, 99, true, 7, 3, 6, 5, true),
-                new Message.Heartbeat(5, 7, 8, 99, 2048, -3),
-                new Message.HeartbeatResponse(5, 8, 99, 7, 6, false, 1),
-                new Message.TimeoutNow(5),
-                new Message.SnapshotOffer(5, 6, 7),
-                new Message.LeaderResigned(5));
+                new RaftMessage.VoteRequest(5, 10, 4, true, false, true, false),
+                new RaftMessage.VoteResponse(5, false, true, RaftMessage.VoteRejection.LOG_BEHIND),
+                new RaftMessage.AppendRequest(5, 0, 0, 0, 99, List.of(), true),
+                new RaftMessage.AppendResponse(5, 99, true, 7, 3, 6, 5, true),
+                new RaftMessage.Heartbeat(5, 7, 8, 99, 2048, -3),
+                new RaftMessage.HeartbeatResponse(5, 8, 99, 7, 6, false, 1),
+                new RaftMessage.TimeoutNow(5),
+                new RaftMessage.SnapshotOffer(5, 6, 7),
+                new RaftMessage.LeaderResigned(5));
     }
 
     @Test
     @Tag("R62")
     void aReplicaFindsThatItsClockIsWrong() {
         clocksAhead.put(TWO, Duration.ofDays(1));
-        Member third = new Member(new ReplicaId(3), UUID.randomUUID());
+        RaftMember third = new RaftMember(new ReplicaId(3), UUID.randomUUID());
         addresses.put(third.id(), FreePort.address());
         Membership three = new Membership(group.groupUuid(), List.of(first, second, third));
         List<GrpcPeerTransport> all = three.members().stream()
@@ -151,15 +151,15 @@ class GrpcPeerTransportTest {
         awaitOpen(atOne);
 
         await().atMost(PATIENCE).until(() -> {
-            one.send(TWO, new Message.TimeoutNow(1));
+            one.send(TWO, new RaftMessage.TimeoutNow(1));
             return !atTwo.received.isEmpty();
         });
         oneOfEach().forEach(message -> one.send(TWO, message));
 
         await().atMost(PATIENCE).until(() -> atTwo.messages().containsAll(oneOfEach()));
         assertThat(atTwo.received).allMatch(from -> from.replica().equals(ONE));
-        assertThat(oneOfEach().stream().map(Message::getClass).distinct().count())
-                .isEqualTo(Message.class.getPermittedSubclasses().length);
+        assertThat(oneOfEach().stream().map(RaftMessage::getClass).distinct().count())
+                .isEqualTo(RaftMessage.class.getPermittedSubclasses().length);
     }
 
     /** As when a replica's folder is copied, and started with other ports. */
@@ -176,21 +176,22 @@ class GrpcPeerTransportTest {
         GrpcPeerTransport copy = start(second, SECRET, atCopy, FreePort.address());
         copy.joinGroup(group);
 
-        await().atMost(PATIENCE).until(() -> copy.keptOut().isPresent());
-        assertThat(copy.keptOut().orElseThrow()).contains("two processes run with the data of replica 2");
+        await().atMost(PATIENCE).until(() -> copy.copyRejection().isPresent());
+        assertThat(copy.copyRejection().orElseThrow()).contains("two processes run with the data of replica 2");
         assertThat(atCopy.sessions).isEmpty();
         // One stream may be rejected before the thread of the other has counted the copy.
         await().atMost(PATIENCE)
                 .untilAsserted(() -> assertThat(one.copiesSeen()).isEqualTo(1));
-        assertThat(one.copiesLately()).containsExactly(copy.keptOut().orElseThrow());
+        assertThat(one.recentCopies()).containsExactly(copy.copyRejection().orElseThrow());
         await().atMost(PATIENCE).until(() -> {
-            two.send(ONE, new Message.TimeoutNow(1));
+            two.send(ONE, new RaftMessage.TimeoutNow(1));
             return !atOne.received.isEmpty();
         });
         two.close();
         awaitOpen(atCopy);
         // The control stream may report its last rejection after the append stream has opened.
-        await().atMost(PATIENCE).untilAsserted(() -> assertThat(copy.keptOut()).isEmpty());
+        await().atMost(PATIENCE)
+                .untilAsserted(() -> assertThat(copy.copyRejection()).isEmpty());
     }
 
     /** Which of the two is dialled first must not matter. */
@@ -206,7 +207,7 @@ class GrpcPeerTransportTest {
 
         start(second, SECRET, new RecordingListener(second)).joinGroup(group);
 
-        await().atMost(PATIENCE).until(() -> copy.keptOut().isPresent());
+        await().atMost(PATIENCE).until(() -> copy.copyRejection().isPresent());
     }
 
     @Test
@@ -223,7 +224,7 @@ class GrpcPeerTransportTest {
             long index = i * 2L + 1;
             one.send(
                     TWO,
-                    new Message.AppendRequest(
+                    new RaftMessage.AppendRequest(
                             3,
                             index - 1,
                             3,
@@ -235,8 +236,8 @@ class GrpcPeerTransportTest {
 
         await().atMost(PATIENCE).until(() -> atTwo.received.size() == appends);
         for (int i = 0; i < appends; i++) {
-            Message.AppendRequest append =
-                    (Message.AppendRequest) atTwo.messages().get(i);
+            RaftMessage.AppendRequest append =
+                    (RaftMessage.AppendRequest) atTwo.messages().get(i);
             assertThat(append.prevIndex()).isEqualTo(i * 2L);
             assertThat(append.entries()).hasSize(2);
             assertThat(append.entries().get(0).payload())
@@ -256,7 +257,7 @@ class GrpcPeerTransportTest {
             one.joinGroup(group);
 
             await().atMost(PATIENCE).until(() -> {
-                one.send(TWO, new Message.AppendRequest(3, 0, 2, 0, 1, List.of(entry(1, text)), false));
+                one.send(TWO, new RaftMessage.AppendRequest(3, 0, 2, 0, 1, List.of(entry(1, text)), false));
                 return !atTwo.received.isEmpty();
             });
 
@@ -267,17 +268,20 @@ class GrpcPeerTransportTest {
 
     @Test
     void framesOfEntriesAreWhatTheGeneratedClassWouldWrite() throws Exception {
-        Message.AppendRequest append = new Message.AppendRequest(
+        RaftMessage.AppendRequest append = new RaftMessage.AppendRequest(
                 3, 4, 2, 1, 9, List.of(entry(5, "five"), entry(6, "y".repeat(20_000)), entry(7, "")), true);
 
         ByteArrayOutputStream written = new ByteArrayOutputStream();
-        int size = ((io.grpc.Drainable) new OutFrame.OutFrameMarshaller().stream(OutFrame.of(append))).drainTo(written);
-        byte[] read =
-                new OutFrame.OutFrameMarshaller().stream(OutFrame.of(append)).readAllBytes();
+        int size = ((io.grpc.Drainable) new OutboundRaftFrame.OutFrameMarshaller().stream(OutboundRaftFrame.of(append)))
+                .drainTo(written);
+        byte[] read = new OutboundRaftFrame.OutFrameMarshaller()
+                .stream(OutboundRaftFrame.of(append)).readAllBytes();
 
-        assertThat(size).isEqualTo(written.size()).isEqualTo(OutFrame.of(append).sizeBytes());
+        assertThat(size)
+                .isEqualTo(written.size())
+                .isEqualTo(OutboundRaftFrame.of(append).sizeBytes());
         assertThat(read).isEqualTo(written.toByteArray());
-        assertThat(RaftFrame.parseFrom(read)).isEqualTo(FrameCodec.encode(append));
+        assertThat(RaftFrame.parseFrom(read)).isEqualTo(RaftFrameCodec.encode(append));
     }
 
     @Test
@@ -294,8 +298,8 @@ class GrpcPeerTransportTest {
         assertThat(atOne.sessions).isEmpty();
         assertThat(atTwo.sessions).isEmpty();
         assertThat(atOne.adopted).isEmpty();
-        await().atMost(PATIENCE).until(() -> two.turnedAway().isPresent());
-        assertThat(two.turnedAway().orElseThrow()).contains("replica 1", "UNAUTHENTICATED");
+        await().atMost(PATIENCE).until(() -> two.peerRejection().isPresent());
+        assertThat(two.peerRejection().orElseThrow()).contains("replica 1", "UNAUTHENTICATED");
     }
 
     @Test
@@ -347,9 +351,9 @@ class GrpcPeerTransportTest {
     private StreamOpen.Builder opening() {
         return StreamOpen.newBuilder()
                 .setVersion(1)
-                .setGroupUuid(FrameCodec.encode(group.groupUuid()))
+                .setGroupUuid(RaftFrameCodec.encode(group.groupUuid()))
                 .setFromId(2)
-                .setFromStoreUuid(FrameCodec.encode(second.storeUuid()))
+                .setFromStoreUuid(RaftFrameCodec.encode(second.storeUuid()))
                 .setToId(1)
                 .setSession(1);
     }
@@ -362,10 +366,11 @@ class GrpcPeerTransportTest {
         one.joinGroup(group);
         UUID other = new UUID(8, 8);
 
-        assertThat(end(opening().setGroupUuid(FrameCodec.encode(other)).build()).toString())
+        assertThat(end(opening().setGroupUuid(RaftFrameCodec.encode(other)).build())
+                        .toString())
                 .contains(
                         "PERMISSION_DENIED", other.toString(), group.groupUuid().toString());
-        assertThat(end(opening().setFromStoreUuid(FrameCodec.encode(other)).build())
+        assertThat(end(opening().setFromStoreUuid(RaftFrameCodec.encode(other)).build())
                         .toString())
                 .contains(
                         "PERMISSION_DENIED",
@@ -381,8 +386,8 @@ class GrpcPeerTransportTest {
     void aDamagedEntryEndsTheStreamAndIsNotHandedOn() {
         RecordingListener atOne = new RecordingListener(first);
         start(first, SECRET, atOne).joinGroup(group);
-        RaftFrame good =
-                FrameCodec.encode(new Message.AppendRequest(3, 0, 0, 0, 1, List.of(entry(1, "payload")), false));
+        RaftFrame good = RaftFrameCodec.encode(
+                new RaftMessage.AppendRequest(3, 0, 0, 0, 1, List.of(entry(1, "payload")), false));
         byte[] entries = good.getAppendRequest().getEntries().toByteArray();
         entries[entries.length - 1] ^= 1;
         RaftFrame damaged = good.toBuilder()
@@ -416,7 +421,7 @@ class GrpcPeerTransportTest {
         assertThat(atOne.sessions.get(1)).isGreaterThan(atOne.sessions.get(0));
         // Perhaps twice: one stream may be refused after the other has opened.
         assertThat(atOne.lost).containsOnly(TWO);
-        one.send(TWO, new Message.AppendResponse(1, 1, false, 1, 0, 0, 0, false));
+        one.send(TWO, new RaftMessage.AppendResponse(1, 1, false, 1, 0, 0, 0, false));
         await().atMost(PATIENCE).until(() -> !again.received.isEmpty());
     }
 

@@ -1,9 +1,9 @@
 package io.argosy.raft.transport;
 
-import io.argosy.raft.Member;
 import io.argosy.raft.Membership;
+import io.argosy.raft.RaftMember;
 import io.argosy.raft.ReplicaId;
-import io.argosy.raft.core.Message;
+import io.argosy.raft.core.RaftMessage;
 import io.argosy.raft.transport.PeerTransport.PeerListener;
 import io.argosy.raft.transport.PeerTransport.StoreDescription;
 import java.util.List;
@@ -13,26 +13,27 @@ import java.util.concurrent.CopyOnWriteArrayList;
 /** Remembers what the transport says. */
 final class RecordingListener implements PeerListener {
 
-    record From(ReplicaId replica, Message message) {}
+    record From(ReplicaId replica, RaftMessage message) {}
 
     final List<From> received = new CopyOnWriteArrayList<>();
     final List<Long> sessions = new CopyOnWriteArrayList<>();
     final List<ReplicaId> unreachable = new CopyOnWriteArrayList<>();
     final List<ReplicaId> lost = new CopyOnWriteArrayList<>();
     final List<Membership> adopted = new CopyOnWriteArrayList<>();
-    private final Member self;
+    private final RaftMember self;
 
-    RecordingListener(Member self) {
+    RecordingListener(RaftMember self) {
         this.self = self;
     }
 
     @Override
-    public CompletableFuture<Bulk.Answer> bulk(ReplicaId from, Bulk.Request request) {
-        return CompletableFuture.completedFuture(new Bulk.Refused(Bulk.Reason.LATER, from + " asked " + request));
+    public CompletableFuture<BulkTransfer.Response> bulk(ReplicaId from, BulkTransfer.Request request) {
+        return CompletableFuture.completedFuture(
+                new BulkTransfer.Rejected(BulkTransfer.Reason.LATER, from + " asked " + request));
     }
 
     @Override
-    public void received(ReplicaId from, Message message) {
+    public void received(ReplicaId from, RaftMessage message) {
         received.add(new From(from, message));
     }
 
@@ -65,7 +66,7 @@ final class RecordingListener implements PeerListener {
         return CompletableFuture.completedFuture(null);
     }
 
-    List<Message> messages() {
+    List<RaftMessage> messages() {
         return received.stream().map(From::message).toList();
     }
 }

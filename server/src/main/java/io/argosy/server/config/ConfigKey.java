@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
  * @param defaultValue the default, or empty if the key is required
  * @param doc a one-line description, including the effect of values that are too small or too large
  */
-public record ConfigKey<T>(String name, ValueType<T> type, Optional<T> defaultValue, String doc) {
+public record ConfigKey<T>(String name, ConfigValueType<T> type, Optional<T> defaultValue, String doc) {
 
     private static final Pattern NAME = Pattern.compile("[a-z][a-zA-Z0-9]*(\\.[a-z][a-zA-Z0-9]*)*");
     private static final Pattern HUMP = Pattern.compile("([a-z0-9])([A-Z])");
@@ -23,11 +23,11 @@ public record ConfigKey<T>(String name, ValueType<T> type, Optional<T> defaultVa
         }
     }
 
-    public static <T> ConfigKey<T> of(String name, ValueType<T> type, T defaultValue, String doc) {
+    public static <T> ConfigKey<T> of(String name, ConfigValueType<T> type, T defaultValue, String doc) {
         return new ConfigKey<>(name, type, Optional.of(defaultValue), doc);
     }
 
-    public static <T> ConfigKey<T> required(String name, ValueType<T> type, String doc) {
+    public static <T> ConfigKey<T> required(String name, ConfigValueType<T> type, String doc) {
         return new ConfigKey<>(name, type, Optional.empty(), doc);
     }
 

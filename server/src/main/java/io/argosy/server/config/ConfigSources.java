@@ -34,20 +34,20 @@ public record ConfigSources(Optional<YamlFile> file, Map<String, String> environ
      *
      * @throws ConfigException listing every unknown key and invalid value
      */
-    public Config load(List<ConfigKey<?>> keys) {
-        return new Binding(keys).bind();
+    public ResolvedConfig load(List<ConfigKey<?>> keys) {
+        return new KeyResolver(keys).bind();
     }
 
     /** An unparsed value and the location where it was set. */
-    record Raw(String text, String origin) {}
+    record RawValue(String text, String origin) {}
 
-    private final class Binding {
+    private final class KeyResolver {
 
         private final Map<String, ConfigKey<?>> keysByName = new TreeMap<>();
-        private final Map<String, Raw> rawByName = new LinkedHashMap<>();
+        private final Map<String, RawValue> rawByName = new LinkedHashMap<>();
         private final List<String> problems = new ArrayList<>();
 
-        Binding(List<ConfigKey<?>> keys) {
+        KeyResolver(List<ConfigKey<?>> keys) {
             for (ConfigKey<?> key : keys) {
                 if (keysByName.put(key.name(), key) != null) {
                     throw new IllegalArgumentException("key " + key.name() + " is declared twice");
@@ -55,19 +55,19 @@ public record ConfigSources(Optional<YamlFile> file, Map<String, String> environ
             }
         }
 
-        Config bind() {
+        ResolvedConfig bind() {
             file.ifPresent(yaml -> problems.addAll(yaml.flatten(keysByName.keySet(), this::take)));
             readEnvironment();
             flags.forEach(this::readFlag);
-            Map<ConfigKey<?>, Config.Setting> settings = new LinkedHashMap<>();
+            Map<ConfigKey<?>, ResolvedConfig.Setting> settings = new LinkedHashMap<>();
             keysByName.values().forEach(key -> setting(key).ifPresent(setting -> settings.put(key, setting)));
             if (!problems.isEmpty()) {
                 throw new ConfigException(problems);
             }
-            return new Config(settings);
+            return new ResolvedConfig(settings);
         }
 
-        private void take(String name, Raw raw) {
+        private void take(String name, RawValue raw) {
             if (keysByName.containsKey(name)) {
                 rawByName.put(name, raw);
             } else {
@@ -83,12 +83,12 @@ public record ConfigSources(Optional<YamlFile> file, Map<String, String> environ
             Map<String, String> namesByVariable =
                     keysByName.values().stream().collect(Collectors.toMap(ConfigKey::variable, ConfigKey::name));
             new TreeMap<>(environment).forEach((variable, text) -> {
-                if (!variable.startsWith(VARIABLE_PREFIX) || ServiceVariables.isOne(variable, text)) {
+                if (!variable.startsWith(VARIABLE_PREFIX) || ServiceDiscoveryVariables.matches(variable, text)) {
                     return;
                 }
                 String name = namesByVariable.get(variable);
                 if (name != null) {
-                    rawByName.put(name, new Raw(text, variable));
+                    rawByName.put(name, new RawValue(text, variable));
                 } else {
                     nearest(variable, namesByVariable.keySet(), 2)
                             .ifPresent(similar -> problems.add("environment: unknown variable '" + variable
@@ -104,14 +104,15 @@ public record ConfigSources(Optional<YamlFile> file, Map<String, String> environ
                 return;
             }
             String name = flag.substring(0, equals);
-            take(name, new Raw(flag.substring(equals + 1), "flag --" + name));
+            take(name, new RawValue(flag.substring(equals + 1), "flag --" + name));
         }
 
-        private <T> Optional<Config.Setting> setting(ConfigKey<T> key) {
-            Raw raw = rawByName.get(key.name());
+        private <T> Optional<ResolvedConfig.Setting> setting(ConfigKey<T> key) {
+            RawValue raw = rawByName.get(key.name());
             if (raw != null) {
                 try {
-                    return Optional.of(new Config.Setting(key.type().read(raw.text()), raw.text(), raw.origin()));
+                    return Optional.of(
+                            new ResolvedConfig.Setting(key.type().read(raw.text()), raw.text(), raw.origin()));
                 } catch (IllegalArgumentException e) {
                     problems.add(raw.origin() + ": " + key.name() + ": " + e.getMessage() + " (allowed: "
                             + key.type().allowed() + ")");
@@ -123,7 +124,7 @@ public record ConfigSources(Optional<YamlFile> file, Map<String, String> environ
                         + key.name() + "=... (allowed: " + key.type().allowed() + ")");
             }
             return key.defaultValue()
-                    .map(value -> new Config.Setting(value, key.type().write(value), DEFAULT_ORIGIN));
+                    .map(value -> new ResolvedConfig.Setting(value, key.type().write(value), DEFAULT_ORIGIN));
         }
 
         private String hint(String name) {

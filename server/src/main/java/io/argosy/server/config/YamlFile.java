@@ -63,7 +63,7 @@ public final class YamlFile {
             LoadSettings settings = LoadSettings.builder().setLabel(label).build();
             return new YamlFile(label, new Compose(settings).composeString(text));
         } catch (MarkedYamlEngineException e) {
-            String place = place(label, e.getProblemMark().or(e::getContextMark));
+            String place = location(label, e.getProblemMark().or(e::getContextMark));
             throw new ConfigException(List.of(place + ": not valid YAML: " + e.getProblem() + invisible(text)));
         } catch (YamlEngineException e) {
             throw new ConfigException(List.of(label + ": not valid YAML: " + e.getMessage()));
@@ -118,13 +118,13 @@ public final class YamlFile {
      * @param keys the known key names; the whole subtree under a known key is its value
      * @return the structural errors, one line each
      */
-    List<String> flatten(Set<String> keys, BiConsumer<String, ConfigSources.Raw> values) {
+    List<String> flatten(Set<String> keys, BiConsumer<String, ConfigSources.RawValue> values) {
         List<String> problems = new ArrayList<>();
         root.ifPresent(node -> {
             if (node instanceof MappingNode mapping) {
                 flatten("", mapping, keys, values, problems);
             } else if (!isNull(node)) {
-                problems.add(place(node) + ": expected 'key: value' lines");
+                problems.add(location(node) + ": expected 'key: value' lines");
             }
         });
         return problems;
@@ -134,37 +134,38 @@ public final class YamlFile {
             String prefix,
             MappingNode mapping,
             Set<String> keys,
-            BiConsumer<String, ConfigSources.Raw> values,
+            BiConsumer<String, ConfigSources.RawValue> values,
             List<String> problems) {
         Map<String, Node> seen = new HashMap<>();
         for (NodeTuple tuple : mapping.getValue()) {
             Node keyNode = tuple.getKeyNode();
             if (!(keyNode instanceof ScalarNode key)) {
-                problems.add(place(keyNode) + ": a key must be plain text");
+                problems.add(location(keyNode) + ": a key must be plain text");
                 continue;
             }
             String name = prefix + key.getValue();
             Node first = seen.putIfAbsent(name, keyNode);
             if (first != null) {
-                problems.add(place(keyNode) + ": key '" + name + "' was already set at " + place(first));
+                problems.add(location(keyNode) + ": key '" + name + "' was already set at " + location(first));
                 continue;
             }
             Node value = tuple.getValueNode();
             if (keys.contains(name)) {
                 Optional<String> text = text(value);
-                text.ifPresent(t -> values.accept(name, new ConfigSources.Raw(t, place(value))));
+                text.ifPresent(t -> values.accept(name, new ConfigSources.RawValue(t, location(value))));
                 if (text.isEmpty()) {
-                    problems.add(place(value) + ": " + name + ": nested deeper than any value can be");
+                    problems.add(location(value) + ": " + name + ": nested deeper than any value can be");
                 }
             } else if (value instanceof MappingNode inner && leadsToAKey(name, keys)) {
                 flatten(name + ".", inner, keys, values, problems);
             } else if (leadsToAKey(name, keys)) {
                 // A section whose keys are all commented out parses as null, which is not an error.
                 if (!isNull(value)) {
-                    problems.add(place(value) + ": '" + name + "' is a section; expected 'key: value' lines below it");
+                    problems.add(
+                            location(value) + ": '" + name + "' is a section; expected 'key: value' lines below it");
                 }
             } else {
-                values.accept(name, new ConfigSources.Raw("", place(keyNode)));
+                values.accept(name, new ConfigSources.RawValue("", location(keyNode)));
             }
         }
     }
@@ -213,12 +214,12 @@ public final class YamlFile {
         return true;
     }
 
-    private String place(Node node) {
-        return place(label, node.getStartMark());
+    private String location(Node node) {
+        return location(label, node.getStartMark());
     }
 
     /** Formats a location as {@code file:line:column}, with line and column starting at 1. */
-    private static String place(String label, Optional<Mark> mark) {
+    private static String location(String label, Optional<Mark> mark) {
         return label
                 + mark.map(m -> ":" + (m.getLine() + 1) + ":" + (m.getColumn() + 1))
                         .orElse("");

@@ -38,13 +38,13 @@ public final class DiskChecks {
     private static final Pattern NO_BARRIER = Pattern.compile("\\b(nobarrier|barrier=0)\\b");
     private static final String MOVE = "set dataFolder to a directory on a local disk with ext4 or xfs";
 
-    private final Machine machine;
+    private final LinuxSystemInfo machine;
     private final Path folder;
 
     /** The real path of the data directory, or of its nearest existing ancestor. */
     private final Path existing;
 
-    public DiskChecks(Machine machine, Path folder) {
+    public DiskChecks(LinuxSystemInfo machine, Path folder) {
         this.machine = machine;
         this.folder = folder.toAbsolutePath();
         Path nearest = this.folder;
@@ -80,10 +80,10 @@ public final class DiskChecks {
                 .reduce((one, later) -> later.point.length() >= one.point.length() ? later : one);
     }
 
-    public Finding fileSystem() {
+    public SystemCheckResult fileSystem() {
         String check = "file system";
         String wanted = "ext4 or xfs";
-        return mount().map(mount -> Finding.fine(check, mount.type + " at " + folder, wanted)
+        return mount().map(mount -> SystemCheckResult.fine(check, mount.type + " at " + folder, wanted)
                         .problemIf(
                                 IN_MEMORY.contains(mount.type), "it is held in memory, and a restart empties it", MOVE)
                         .problemIf(UNSURE.matcher(mount.type).matches(), "an fsync may not be durable there", MOVE)
@@ -92,10 +92,10 @@ public final class DiskChecks {
                                 "without barriers an fsync ends in the cache of the disk",
                                 "sudo mount -o remount,barrier " + mount.point)
                         .adviceIf(!GOOD.contains(mount.type), "Argosy is not tested on it", MOVE))
-                .orElseGet(() -> Finding.unknown(check, Machine.NOT_TOLD, wanted));
+                .orElseGet(() -> SystemCheckResult.unknown(check, LinuxSystemInfo.NOT_REPORTED, wanted));
     }
 
-    public Finding scheduler() {
+    public SystemCheckResult scheduler() {
         String check = "disk scheduler";
         String wanted = "none or mq-deadline";
         // A partition uses the scheduler of its parent disk.
@@ -103,14 +103,14 @@ public final class DiskChecks {
             Optional<String> file = mount().map(mount -> "sys/dev/block/" + mount.device + queue);
             Optional<String> chosen = file.flatMap(name -> machine.find(name, "(?:\\[|^(?=none$))([\\w-]+)"));
             if (chosen.isPresent()) {
-                return Finding.fine(check, chosen.get(), wanted)
+                return SystemCheckResult.fine(check, chosen.get(), wanted)
                         .adviceIf(
                                 Set.of("bfq", "cfq").contains(chosen.get()),
                                 "it delays fsync",
                                 "echo mq-deadline | sudo tee /" + file.orElseThrow());
             }
         }
-        return Finding.unknown(check, Machine.NOT_TOLD, wanted);
+        return SystemCheckResult.unknown(check, LinuxSystemInfo.NOT_REPORTED, wanted);
     }
 
     /**
@@ -118,18 +118,18 @@ public final class DiskChecks {
      *
      * @param logBytesMax the maximum log size, or 0 if the log may use all free space
      */
-    public Finding room(long logBytesMax, long segmentBytes) {
+    public SystemCheckResult freeSpace(long logBytesMax, long segmentBytes) {
         String check = "free disk";
         File disk = existing.toFile();
         Optional<Long> used = logBytesMax == 0 ? Optional.of(0L) : bytesIn(folder.toFile());
         if (disk.getTotalSpace() == 0 || used.isEmpty()) {
-            return Finding.unknown(check, "this user cannot read " + folder, "free space for raft.maxBytes");
+            return SystemCheckResult.unknown(check, "this user cannot read " + folder, "free space for raft.maxBytes");
         }
         long free = disk.getUsableSpace();
         long needed = Math.max(0, logBytesMax - used.get()) + segmentBytes;
         long wanted = needed + disk.getTotalSpace() / 10;
         String fix = "free space on the disk of " + folder + (logBytesMax == 0 ? "" : ", or lower raft.maxBytes");
-        return Finding.fine(check, Machine.size(free), Machine.size(wanted) + " or more")
+        return SystemCheckResult.fine(check, LinuxSystemInfo.size(free), LinuxSystemInfo.size(wanted) + " or more")
                 .problemIf(free < needed, "the disk is full before the log deletes its oldest messages", fix)
                 .adviceIf(
                         free < wanted,
@@ -156,7 +156,7 @@ public final class DiskChecks {
      *
      * @param harmful the latency at which slow fsyncs cause leader elections
      */
-    public Finding fsync(Duration harmful, LongSupplier nanoClock) {
+    public SystemCheckResult fsync(Duration harmful, LongSupplier nanoClock) {
         String wanted = "p99 of " + FSYNC_GOOD.toMillis() + " ms at most";
         List<Long> nanos = new ArrayList<>();
         try (FileChannel file = FileChannel.open(
@@ -173,12 +173,12 @@ public final class DiskChecks {
                 sum += tookNanos;
             }
         } catch (IOException e) {
-            return Finding.unknown(FSYNC, "this user cannot write to " + existing, wanted);
+            return SystemCheckResult.unknown(FSYNC, "this user cannot write to " + existing, wanted);
         }
         Collections.sort(nanos);
         long p99 = nanos.get((int) Math.ceil(nanos.size() * 0.99) - 1);
         String fix = "set dataFolder to a directory on a faster disk, or on one that no other program keeps busy";
-        return Finding.fine(FSYNC, String.format(Locale.ROOT, "p99 of %.1f ms", p99 / 1e6), wanted)
+        return SystemCheckResult.fine(FSYNC, String.format(Locale.ROOT, "p99 of %.1f ms", p99 / 1e6), wanted)
                 .problemIf(
                         p99 >= harmful.toNanos(), "above half of raft.electionMin, the leader changes under load", fix)
                 .adviceIf(p99 > FSYNC_GOOD.toNanos(), "each send waits for an fsync", fix);

@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
  *
  * @param javaOptions the JVM options with which a server would be started
  */
-public record SystemChecks(Machine machine, String javaOptions) {
+public record SystemChecks(LinuxSystemInfo machine, String javaOptions) {
 
     private static final String HUGE_PAGES = "sys/kernel/mm/transparent_hugepage/enabled";
     private static final Pattern HEAP = Pattern.compile("-Xmx(\\d{1,12})([kKmMgG]?)(?!\\S)");
@@ -22,7 +22,7 @@ public record SystemChecks(Machine machine, String javaOptions) {
     /** The process names of time synchronization daemons, truncated to 15 characters as the kernel reports them. */
     private static final Set<String> TIME_KEEPERS = Set.of("chronyd", "ntpd", "systemd-timesyn", "phc2sys");
 
-    public List<Finding> all() {
+    public List<SystemCheckResult> all() {
         return List.of(
                 overcommit(),
                 mappings(),
@@ -38,17 +38,18 @@ public record SystemChecks(Machine machine, String javaOptions) {
     }
 
     /** @param judge computes the result from the setting's last number and a passing result */
-    private Finding sysctl(String name, String wanted, BiFunction<Long, Finding, Finding> judge) {
+    private SystemCheckResult sysctl(
+            String name, String wanted, BiFunction<Long, SystemCheckResult, SystemCheckResult> judge) {
         return machine.number("proc/sys/" + name.replace('.', '/'), "(\\d+)$")
-                .map(value -> judge.apply(value, Finding.fine(name, value.toString(), wanted)))
-                .orElseGet(() -> Finding.unknown(name, Machine.NOT_TOLD, wanted));
+                .map(value -> judge.apply(value, SystemCheckResult.fine(name, value.toString(), wanted)))
+                .orElseGet(() -> SystemCheckResult.unknown(name, LinuxSystemInfo.NOT_REPORTED, wanted));
     }
 
-    private static String set(Finding setting, String value) {
+    private static String set(SystemCheckResult setting, String value) {
         return "sudo sysctl -w " + setting.check() + "=" + value;
     }
 
-    private Finding overcommit() {
+    private SystemCheckResult overcommit() {
         return sysctl(
                 "vm.overcommit_memory",
                 "0 or 1",
@@ -56,7 +57,7 @@ public record SystemChecks(Machine machine, String javaOptions) {
                         mode == 2, "the heap cannot grow once the machine reaches its CommitLimit", set(it, "0")));
     }
 
-    private Finding mappings() {
+    private SystemCheckResult mappings() {
         return sysctl(
                 "vm.max_map_count",
                 "65530 or more",
@@ -64,74 +65,76 @@ public record SystemChecks(Machine machine, String javaOptions) {
                         count < 65_530, "threads and network buffers run out of mappings", set(it, "65530")));
     }
 
-    private Finding swappiness() {
+    private SystemCheckResult swappiness() {
         boolean hasSwap = memoryInfo("SwapTotal").orElse(1L) > 0;
         return sysctl(
                 "vm.swappiness",
                 "10 or less, or no swap",
                 (value, it) -> hasSwap
                         ? it.adviceIf(value > 10, "a swapped heap causes leader elections", set(it, "1"))
-                        : Finding.fine(it.check(), "no swap", it.wanted()));
+                        : SystemCheckResult.fine(it.check(), "no swap", it.wanted()));
     }
 
-    private Finding swapped() {
+    private SystemCheckResult swapped() {
         String check = "swap in use";
         String wanted = "none by the broker";
         if (!machine.serverRuns()) {
-            return Finding.unknown(check, "no running broker is seen", wanted);
+            return SystemCheckResult.unknown(check, "no running broker is seen", wanted);
         }
-        return machine.number(machine.own("status"), "^VmSwap:\\s+(\\d+)")
-                .map(kib -> Finding.fine(check, Machine.size(kib << 10), wanted)
+        return machine.number(machine.processFile("status"), "^VmSwap:\\s+(\\d+)")
+                .map(kib -> SystemCheckResult.fine(check, LinuxSystemInfo.size(kib << 10), wanted)
                         .adviceIf(kib > 0, "a swapped heap causes leader elections", "sudo swapoff -a"))
-                .orElseGet(() -> Finding.unknown(check, Machine.NOT_TOLD, wanted));
+                .orElseGet(() -> SystemCheckResult.unknown(check, LinuxSystemInfo.NOT_REPORTED, wanted));
     }
 
-    private Finding hugePages() {
+    private SystemCheckResult hugePages() {
         String check = "huge pages";
         String wanted = "madvise or never";
         return machine.find(HUGE_PAGES, "\\[(\\w+)]")
-                .map(mode -> Finding.fine(check, mode, wanted)
+                .map(mode -> SystemCheckResult.fine(check, mode, wanted)
                         .adviceIf(
                                 mode.equals("always"),
                                 "it costs memory and pauses",
                                 "echo madvise | sudo tee /" + HUGE_PAGES))
-                .orElseGet(() -> Finding.unknown(check, Machine.NOT_TOLD, wanted));
+                .orElseGet(() -> SystemCheckResult.unknown(check, LinuxSystemInfo.NOT_REPORTED, wanted));
     }
 
     /**
      * Checks a resource limit. Every JVM raises its open file limit to the hard limit, so this process has the same
      * limit as a server would.
      */
-    private Finding limit(String check, String row, long least, String otherwise, String inUnit, String inLimits) {
+    private SystemCheckResult limit(
+            String check, String row, long least, String otherwise, String inUnit, String inLimits) {
         String wanted = least + " or more";
-        return machine.find(machine.own("limits"), "^" + row + "\\s+(\\d{1,18}|unlimited)\\s")
-                .map(soft -> Finding.fine(check, soft + (machine.serverRuns() ? "" : " in this shell"), wanted)
+        return machine.find(machine.processFile("limits"), "^" + row + "\\s+(\\d{1,18}|unlimited)\\s")
+                .map(soft -> SystemCheckResult.fine(
+                                check, soft + (machine.serverRuns() ? "" : " in this shell"), wanted)
                         .problemIf(
                                 !soft.equals("unlimited") && Long.parseLong(soft) < least,
                                 "under load " + otherwise,
                                 inUnit + "=" + least + " in the broker's unit of systemd, or 'USER - " + inLimits + " "
                                         + least + "' in /etc/security/limits.conf"))
-                .orElseGet(() -> Finding.unknown(check, Machine.NOT_TOLD, wanted));
+                .orElseGet(() -> SystemCheckResult.unknown(check, LinuxSystemInfo.NOT_REPORTED, wanted));
     }
 
-    private Finding heap() {
+    private SystemCheckResult heap() {
         String check = "heap";
         Optional<Long> memory = memoryBytes();
         if (memory.isEmpty()) {
-            return Finding.unknown(check, Machine.NOT_TOLD, "half of the memory at most");
+            return SystemCheckResult.unknown(check, LinuxSystemInfo.NOT_REPORTED, "half of the memory at most");
         }
-        String wanted = "half of " + Machine.size(memory.get()) + " at most";
+        String wanted = "half of " + LinuxSystemInfo.size(memory.get()) + " at most";
         return HEAP.matcher(machine.serverRuns() ? String.join(" ", machine.words()) : javaOptions)
                 .results()
                 .reduce((earlier, later) -> later)
                 .map(flag -> (long) (Long.parseLong(flag.group(1)) * Math.pow(1024, power(flag.group(2)))))
-                .map(bytes -> Finding.fine(check, Machine.size(bytes), wanted)
+                .map(bytes -> SystemCheckResult.fine(check, LinuxSystemInfo.size(bytes), wanted)
                         .problemIf(
                                 bytes > memory.get() / 2,
                                 "buffers and the state store need as much again, and the kernel kills a process when"
                                         + " memory runs out",
                                 "take -Xmx out of ARGOSY_JAVA_OPTS: the start script chooses a heap that fits"))
-                .orElseGet(() -> Finding.fine(check, "as the start script chooses", wanted));
+                .orElseGet(() -> SystemCheckResult.fine(check, "as the start script chooses", wanted));
     }
 
     private static int power(String unit) {
@@ -153,14 +156,15 @@ public record SystemChecks(Machine machine, String javaOptions) {
 
     private void addLimits(List<Long> limits, String folder, String file, String groupPattern) {
         StringBuilder group = new StringBuilder(folder);
-        for (String part :
-                machine.find(machine.own("cgroup"), groupPattern).orElse("").split("/", -1)) {
+        for (String part : machine.find(machine.processFile("cgroup"), groupPattern)
+                .orElse("")
+                .split("/", -1)) {
             machine.number(group.append('/').append(part) + "/" + file, "^(\\d+)$")
                     .ifPresent(limits::add);
         }
     }
 
-    private Finding clock() {
+    private SystemCheckResult clock() {
         String check = "clock";
         String wanted = "kept by the system";
         Optional<String> keeper = machine.processes().stream()
@@ -168,16 +172,16 @@ public record SystemChecks(Machine machine, String javaOptions) {
                 .filter(TIME_KEEPERS::contains)
                 .findFirst();
         if (keeper.isPresent()) {
-            return Finding.fine(check, "kept by " + keeper.get().replace("timesyn", "timesyncd"), wanted);
+            return SystemCheckResult.fine(check, "kept by " + keeper.get().replace("timesyn", "timesyncd"), wanted);
         }
         // A missing daemon proves nothing in a container, or on a system that hides other users' processes.
         return machine.has("run/systemd/system") && machine.has("proc/1/comm")
-                ? Finding.fine(check, "kept by no service", wanted)
+                ? SystemCheckResult.fine(check, "kept by no service", wanted)
                         .adviceIf(true, "replicas distrust a clock that is 5 s off", "sudo timedatectl set-ntp true")
-                : Finding.unknown(check, Machine.NOT_TOLD, wanted);
+                : SystemCheckResult.unknown(check, LinuxSystemInfo.NOT_REPORTED, wanted);
     }
 
-    private Finding backlog() {
+    private SystemCheckResult backlog() {
         return sysctl(
                 "net.core.somaxconn",
                 "1024 or more",
@@ -185,7 +189,7 @@ public record SystemChecks(Machine machine, String javaOptions) {
                         count < 1024, "after a fail-over all clients connect at once, and wait", set(it, "4096")));
     }
 
-    private Finding sendBuffer() {
+    private SystemCheckResult sendBuffer() {
         return sysctl(
                 "net.ipv4.tcp_wmem",
                 "up to 4194304 or more",

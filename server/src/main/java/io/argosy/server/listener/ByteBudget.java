@@ -39,7 +39,7 @@ public final class ByteBudget {
         final AtomicLong taken = new AtomicLong();
         final Map<String, ByteBudget> ofUsers = new ConcurrentHashMap<>();
         /** The waiting reservations in arrival order. Guarded by the set itself. */
-        final Set<Waiting> waiting = new LinkedHashSet<>();
+        final Set<PendingReservation> waiting = new LinkedHashSet<>();
 
         volatile boolean anythingWaits;
 
@@ -81,7 +81,7 @@ public final class ByteBudget {
      * Reserves all of the bytes or none. A reservation larger than the limit succeeds if the pool is empty, and one
      * larger than a share succeeds if the share is empty.
      *
-     * @return whether the bytes were reserved; if so, the caller must release them once with {@link #giveBack}
+     * @return whether the bytes were reserved; if so, the caller must release them once with {@link #release}
      */
     public boolean take(long bytes) {
         long now;
@@ -114,18 +114,18 @@ public final class ByteBudget {
         if (pool.taken.get() + bytes > tolerated || held.get() + bytes > tolerated / 2) {
             return false;
         }
-        takeAnyway(bytes);
+        forceTake(bytes);
         return true;
     }
 
     /** Reserves bytes regardless of the limit, because they are already in memory. */
-    public void takeAnyway(long bytes) {
+    public void forceTake(long bytes) {
         pool.taken.addAndGet(bytes);
         addHeld(bytes);
     }
 
-    public void giveBack(long bytes) {
-        takeAnyway(-bytes);
+    public void release(long bytes) {
+        forceTake(-bytes);
         if (pool.anythingWaits) {
             admit();
         }
@@ -174,8 +174,8 @@ public final class ByteBudget {
      *     the space; must not block
      * @return the pending reservation, or empty if the wait queue is full
      */
-    public Optional<Waiting> await(long bytes, Runnable admitted) {
-        Waiting last = new Waiting(bytes, admitted);
+    public Optional<PendingReservation> await(long bytes, Runnable admitted) {
+        PendingReservation last = new PendingReservation(bytes, admitted);
         synchronized (pool.waiting) {
             int free = pool.waitingMax - pool.waiting.size();
             if (free <= 0 || (isShare && waitingHere >= free)) {
@@ -190,10 +190,10 @@ public final class ByteBudget {
     }
 
     private void admit() {
-        List<Waiting> fitting = new ArrayList<>();
+        List<PendingReservation> fitting = new ArrayList<>();
         synchronized (pool.waiting) {
-            for (Iterator<Waiting> all = pool.waiting.iterator(); all.hasNext(); ) {
-                Waiting next = all.next();
+            for (Iterator<PendingReservation> all = pool.waiting.iterator(); all.hasNext(); ) {
+                PendingReservation next = all.next();
                 if (next.tryTake()) {
                     all.remove();
                     fitting.add(next);
@@ -205,12 +205,12 @@ public final class ByteBudget {
     }
 
     /** A reservation that waits for free space. */
-    public final class Waiting {
+    public final class PendingReservation {
 
         private final long bytes;
         private final Runnable admitted;
 
-        private Waiting(long bytes, Runnable admitted) {
+        private PendingReservation(long bytes, Runnable admitted) {
             this.bytes = bytes;
             this.admitted = admitted;
         }
@@ -224,7 +224,7 @@ public final class ByteBudget {
         /**
          * Cancels this reservation. Returns false if it was already admitted, in which case its action runs or has run.
          */
-        public boolean giveUp() {
+        public boolean cancel() {
             synchronized (pool.waiting) {
                 boolean waited = pool.waiting.remove(this);
                 waitingHere -= waited ? 1 : 0;

@@ -1,7 +1,7 @@
 package io.argosy.server.listener;
 
-import io.argosy.wire.grpc.LargeFrames;
-import io.argosy.wire.name.Addresses;
+import io.argosy.wire.grpc.Http2FrameSizeUpgrade;
+import io.argosy.wire.name.HostPortFormat;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.grpc.ServerCall;
@@ -30,8 +30,8 @@ public final class ClientConnection {
     /** This connection's share of each budget. */
     private final Map<ByteBudget, ByteBudget> shares = new ConcurrentHashMap<>();
 
-    private final UnreadResponses unread;
-    private final @Nullable RequestGate gate;
+    private final UnreadResponseCounter unread;
+    private final @Nullable RequestFlowController gate;
     private final List<Runnable> whenClosed = new ArrayList<>();
     private final Runnable enableLargeFrames;
     private boolean hasLargeFrames;
@@ -48,10 +48,10 @@ public final class ClientConnection {
      * @param gate null for a connection without HTTP/2, whose requests are counted before they become calls
      * @param enableLargeFrames raises the maximum HTTP/2 frame size of the connection
      */
-    ClientConnection(ClientLimits limits, @Nullable RequestGate gate, Runnable enableLargeFrames) {
+    ClientConnection(ClientLimits limits, @Nullable RequestFlowController gate, Runnable enableLargeFrames) {
         this.enableLargeFrames = enableLargeFrames;
         this.limits = limits;
-        this.unread = new UnreadResponses(limits.endedStreams());
+        this.unread = new UnreadResponseCounter(limits.endedStreams());
         this.gate = gate;
         if (gate != null) {
             shares.put(limits.requests(), gate.connectionShare());
@@ -61,7 +61,7 @@ public final class ClientConnection {
     /**
      * Returns the connection on which a call arrived.
      *
-     * @throws IllegalStateException if the listener was not created by {@link ClientPort}
+     * @throws IllegalStateException if the listener was not created by {@link ClientListenerFactory}
      */
     public static ClientConnection of(ServerCall<?, ?> call) {
         ClientConnection connection = call.getAttributes().get(KEY);
@@ -77,7 +77,7 @@ public final class ClientConnection {
     }
 
     /** Returns whether the client is on another machine. */
-    public boolean isFromElsewhere() {
+    public boolean isRemoteHost() {
         return elsewhere;
     }
 
@@ -154,7 +154,7 @@ public final class ClientConnection {
      *
      * @return the call's stream ID, for {@link #reset}
      */
-    public int expect(LargeRequest request) {
+    public int expect(RequestSizeListener request) {
         return gate == null ? 0 : gate.expect(request);
     }
 
@@ -168,10 +168,10 @@ public final class ClientConnection {
      * starting.
      */
     public void allowDecompression(String caller) {
-        GzipRequests.admit(caller, this);
+        GzipRequestDecompressor.admit(caller, this);
     }
 
-    public UnreadResponses unreadResponses() {
+    public UnreadResponseCounter unreadResponses() {
         return unread;
     }
 
@@ -246,17 +246,17 @@ public final class ClientConnection {
     }
 
     /**
-     * Enables {@link LargeFrames} if a message of an authenticated caller is large, and the caller's share of the memory
+     * Enables {@link Http2FrameSizeUpgrade} if a message of an authenticated caller is large, and the caller's share of the memory
      * for such frames allows it. Runs on the connection's thread.
      */
     public void enableLargeFramesFor(String caller, int sizeBytes) {
-        if (hasLargeFrames || sizeBytes <= RequestGate.WINDOW_BYTES) {
+        if (hasLargeFrames || sizeBytes <= RequestFlowController.WINDOW_BYTES) {
             return;
         }
         ByteBudget share = shareOf(limits.largeFrames(), caller);
-        if (share.take(LargeFrames.RETAINED_BYTES_MAX)) {
+        if (share.take(Http2FrameSizeUpgrade.RETAINED_BYTES_MAX)) {
             hasLargeFrames = true;
-            onClosed(() -> share.giveBack(LargeFrames.RETAINED_BYTES_MAX));
+            onClosed(() -> share.release(Http2FrameSizeUpgrade.RETAINED_BYTES_MAX));
             enableLargeFrames.run();
         }
     }
@@ -273,7 +273,7 @@ public final class ClientConnection {
     }
 
     void ready(@Nullable SocketAddress client, @Nullable SocketAddress here) {
-        address = client instanceof InetSocketAddress from ? Addresses.text(from) : "";
+        address = client instanceof InetSocketAddress from ? HostPortFormat.text(from) : "";
         elsewhere = isElsewhere(client, here);
         if (gate == null) {
             return;

@@ -16,31 +16,34 @@ public final class ClientLimits {
     private static final int MEMORY_PARTS = 8;
 
     /** The minimum budget, which holds two requests of the maximum size. */
-    private static final long BYTES_MIN = 2L * ClientPort.REQUEST_BYTES_MAX;
+    private static final long BYTES_MIN = 2L * ClientListenerFactory.REQUEST_BYTES_MAX;
 
     /** The maximum number of requests waiting for memory. Each buffers one flow-control window, 16 MiB in total. */
     private static final int REQUESTS_WAITING_MAX = 256;
 
     private final ByteBudget requests;
-    private final ByteBudget answers;
+    private final ByteBudget responses;
     private final ByteBudget unauthenticatedRequests;
     private final ByteBudget sessions;
     private final ByteBudget anonymousSessions;
     private final ByteBudget endedStreams;
     private final ByteBudget largeFrames;
-    private final CallsOnProbation callsOnProbation = new CallsOnProbation();
+    private final UnchargedCallLimiter callsOnProbation = new UnchargedCallLimiter();
     private final ConnectionLimit connections;
-    private final AddressLimit addresses;
+    private final PerAddressConnectionLimit addresses;
 
     private ClientLimits(
-            long requestBytesMax, long answerBytesMax, ConnectionLimit connections, AddressLimit addresses) {
+            long requestBytesMax,
+            long answerBytesMax,
+            ConnectionLimit connections,
+            PerAddressConnectionLimit addresses) {
         this.requests = new ByteBudget(requestBytesMax, REQUESTS_WAITING_MAX);
         this.unauthenticatedRequests = requests.newShare();
         this.sessions = new ByteBudget(requestBytesMax, 0);
         this.anonymousSessions = sessions.newShare();
         this.endedStreams = new ByteBudget(answerBytesMax, 0);
         this.largeFrames = new ByteBudget(requestBytesMax / 2, 0);
-        this.answers = new ByteBudget(answerBytesMax, Integer.MAX_VALUE);
+        this.responses = new ByteBudget(answerBytesMax, Integer.MAX_VALUE);
         this.connections = connections;
         this.addresses = addresses;
     }
@@ -62,8 +65,8 @@ public final class ClientLimits {
         return new ClientLimits(
                 Math.max(BYTES_MIN, bytes),
                 Math.max(BYTES_MIN, bytes),
-                new ConnectionLimit(connections, Descriptors.ofProcess(), System::nanoTime),
-                new AddressLimit(connectionsPerAddress, System::nanoTime));
+                new ConnectionLimit(connections, FileDescriptorCounter.ofProcess(), System::nanoTime),
+                new PerAddressConnectionLimit(connectionsPerAddress, System::nanoTime));
     }
 
     /** Creates explicit limits, for embedded servers and tests. */
@@ -71,8 +74,8 @@ public final class ClientLimits {
         return new ClientLimits(
                 requestBytesMax,
                 answerBytesMax,
-                new ConnectionLimit(connectionsMax, Descriptors.ofProcess(), System::nanoTime),
-                new AddressLimit(0, System::nanoTime));
+                new ConnectionLimit(connectionsMax, FileDescriptorCounter.ofProcess(), System::nanoTime),
+                new PerAddressConnectionLimit(0, System::nanoTime));
     }
 
     /** Returns the memory budget for requests, which are charged from their first bytes until the response is sent. */
@@ -84,8 +87,8 @@ public final class ClientLimits {
      * Returns the memory budget for responses, which are charged from before they are loaded until the client has read
      * them.
      */
-    public ByteBudget answers() {
-        return answers;
+    public ByteBudget responses() {
+        return responses;
     }
 
     /** Returns the one share of {@link #requests} for all callers that need a key and have not shown a valid one. */
@@ -103,7 +106,7 @@ public final class ClientLimits {
         return anonymousSessions;
     }
 
-    /** Returns the memory for the streams of {@link UnreadResponses}. */
+    /** Returns the memory for the streams of {@link UnreadResponseCounter}. */
     ByteBudget endedStreams() {
         return endedStreams;
     }
@@ -113,7 +116,7 @@ public final class ClientLimits {
         return largeFrames;
     }
 
-    CallsOnProbation callsOnProbation() {
+    UnchargedCallLimiter callsOnProbation() {
         return callsOnProbation;
     }
 
@@ -121,7 +124,7 @@ public final class ClientLimits {
         return connections;
     }
 
-    AddressLimit addresses() {
+    PerAddressConnectionLimit addresses() {
         return addresses;
     }
 
@@ -129,8 +132,8 @@ public final class ClientLimits {
      * Closes client connections if the process needs their file descriptors. Call this about once per second, from any
      * thread.
      */
-    public void look() {
-        connections.look();
+    public void enforce() {
+        connections.enforce();
     }
 
     public void describeTo(GaugeRegistry gauges) {
@@ -138,7 +141,7 @@ public final class ClientLimits {
         gauges.add("argosy.client.connections.max", "How many there may be now", connections::max);
         gauges.add("argosy.client.request.bytes", "Memory of requests that are not answered", requests::taken);
         gauges.add("argosy.client.request.bytes.max", "How much it may be", requests::max);
-        gauges.add("argosy.client.answer.bytes", "Memory of answers that clients have not read", answers::taken);
-        gauges.add("argosy.client.answer.bytes.max", "How much it may be", answers::max);
+        gauges.add("argosy.client.answer.bytes", "Memory of answers that clients have not read", responses::taken);
+        gauges.add("argosy.client.answer.bytes.max", "How much it may be", responses::max);
     }
 }

@@ -30,22 +30,22 @@ final class ConnectionLimit {
     private static final long LOG_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     /** Limits the rejected connections that stay open to receive an error message to 1/40 of the descriptor limit. */
-    private static final int TOLD_PARTS = 40;
+    private static final int NOTIFY_DIVISOR = 40;
 
     /** The maximum number of client addresses whose last rejection is remembered. */
     private static final int MACHINES_MAX = 10_000;
 
     private final int memoryMax;
-    private final Descriptors descriptors;
+    private final FileDescriptorCounter descriptors;
     private final LongSupplier nanoClock;
-    private final AtomicLong lookedAt = new AtomicLong();
-    private final AtomicInteger beingTold = new AtomicInteger();
+    private final AtomicLong checkedCount = new AtomicLong();
+    private final AtomicInteger notifying = new AtomicInteger();
 
     /** The addresses whose last rejected connection was closed without an error message. Guarded by the set itself. */
-    private final Set<Object> brokenOff = new HashSet<>();
+    private final Set<Object> closedSilently = new HashSet<>();
 
     // Guarded by this.
-    private final OpenConnections connections = new OpenConnections();
+    private final IdleConnectionTracker connections = new IdleConnectionTracker();
     private int descriptorsMax;
     private long countedNanos;
     private long loggedNanos;
@@ -53,7 +53,7 @@ final class ConnectionLimit {
     private long brokenOffSinceLine;
 
     /** @param memoryMax the number of connections for which there is enough memory */
-    ConnectionLimit(int memoryMax, Descriptors descriptors, LongSupplier nanoClock) {
+    ConnectionLimit(int memoryMax, FileDescriptorCounter descriptors, LongSupplier nanoClock) {
         this.memoryMax = memoryMax;
         this.descriptors = descriptors;
         this.nanoClock = nanoClock;
@@ -67,12 +67,12 @@ final class ConnectionLimit {
 
     /** Records that a new connection has been checked against the limits. */
     void checked() {
-        lookedAt.incrementAndGet();
+        checkedCount.incrementAndGet();
     }
 
     /** Returns the number of connections checked so far, including rejected ones. */
-    long lookedAt() {
-        return lookedAt.get();
+    long checkedCount() {
+        return checkedCount.get();
     }
 
     synchronized int max() {
@@ -80,7 +80,7 @@ final class ConnectionLimit {
         if (nowNanos - countedNanos >= COUNT_NANOS) {
             countedNanos = nowNanos;
             long max = descriptors.max();
-            long others = Math.max(0, descriptors.open() - connections.size() - beingTold.get());
+            long others = Math.max(0, descriptors.open() - connections.size() - notifying.get());
             descriptorsMax = (int) Math.max(0, Math.min(Integer.MAX_VALUE, max - max / 10 - others));
         }
         return Math.min(memoryMax, descriptorsMax);
@@ -90,12 +90,12 @@ final class ConnectionLimit {
      * Returns whether a new connection is accepted, and if so counts it until {@link #closed} is called. At the limit,
      * an idle connection is closed to make room; its client reconnects on its next call.
      */
-    synchronized boolean opened(OpenConnections.Connection connection) {
+    synchronized boolean opened(IdleConnectionTracker.Connection connection) {
         int max = max();
         if (connections.size() >= max) {
-            Optional<OpenConnections.Connection> idle = connections.removeIdle();
+            Optional<IdleConnectionTracker.Connection> idle = connections.removeIdle();
             if (idle.isEmpty()) {
-                logRefusal(max);
+                logRejection(max);
                 return false;
             }
             idle.get().end();
@@ -104,7 +104,7 @@ final class ConnectionLimit {
         return true;
     }
 
-    synchronized void closed(OpenConnections.Connection connection) {
+    synchronized void closed(IdleConnectionTracker.Connection connection) {
         connections.remove(connection);
     }
 
@@ -112,11 +112,11 @@ final class ConnectionLimit {
      * Updates the idle times, and closes connections above the current limit to free descriptors for log files. Call
      * this about once per second.
      */
-    synchronized void look() {
+    synchronized void enforce() {
         int max = max();
-        connections.look(nanoClock.getAsLong());
-        List<OpenConnections.Connection> tooMany = connections.removeQuietest(connections.size() - max);
-        tooMany.forEach(OpenConnections.Connection::end);
+        connections.scan(nanoClock.getAsLong());
+        List<IdleConnectionTracker.Connection> tooMany = connections.removeQuietest(connections.size() - max);
+        tooMany.forEach(IdleConnectionTracker.Connection::end);
         brokenOffSinceLine += tooMany.size();
         if (brokenOffSinceLine > 0 && isTimeForLine()) {
             log.warn(
@@ -144,29 +144,29 @@ final class ConnectionLimit {
 
     /**
      * Returns whether a rejected connection may stay open to receive an error message, and if so counts it until
-     * {@link #told} is called. This alternates per address: gRPC clients try their next address only if the connection
+     * {@link #notified} is called. This alternates per address: gRPC clients try their next address only if the connection
      * closes without a response, but clients that come back should learn the reason.
      */
-    boolean mayBeTold(SocketAddress client) {
-        synchronized (brokenOff) {
+    boolean mayNotify(SocketAddress client) {
+        synchronized (closedSilently) {
             Object machine = client instanceof InetSocketAddress address ? address.getAddress() : client;
-            if (!brokenOff.remove(machine)) {
-                if (brokenOff.size() >= MACHINES_MAX) {
-                    brokenOff.clear();
+            if (!closedSilently.remove(machine)) {
+                if (closedSilently.size() >= MACHINES_MAX) {
+                    closedSilently.clear();
                 }
-                brokenOff.add(machine);
+                closedSilently.add(machine);
                 return false;
             }
         }
-        if (beingTold.incrementAndGet() <= Math.max(1, descriptors.max() / TOLD_PARTS)) {
+        if (notifying.incrementAndGet() <= Math.max(1, descriptors.max() / NOTIFY_DIVISOR)) {
             return true;
         }
-        beingTold.decrementAndGet();
+        notifying.decrementAndGet();
         return false;
     }
 
-    void told() {
-        beingTold.decrementAndGet();
+    void notified() {
+        notifying.decrementAndGet();
     }
 
     /** Returns the error message for a rejected client. */
@@ -174,7 +174,7 @@ final class ConnectionLimit {
         return "this server has reached its connection limit, " + max() + "; connect to another one or try later";
     }
 
-    private void logRefusal(int max) {
+    private void logRejection(int max) {
         refusedSinceLine++;
         if (!isTimeForLine()) {
             return;

@@ -19,7 +19,7 @@ public final class EndTransactionHandler {
 
     private static final Logger log = LoggerFactory.getLogger(EndTransactionHandler.class);
 
-    private static final Duration PATIENCE = Duration.ofSeconds(3);
+    private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
     /** The maximum size of a request whose signature is forwarded, because gRPC headers carry the signed bytes. */
     private static final int RELAYED_BYTES_MAX = 3000;
@@ -49,7 +49,7 @@ public final class EndTransactionHandler {
     }
 
     /** The client does not wait for the response. If the request is lost, a transaction status check follows. */
-    void end(Request request) {
+    void end(RemotingRequest request) {
         int decision = (int) request.number("commitOrRollback");
         if (decision != COMMIT && decision != ROLL_BACK) {
             request.done(); // The producer has not decided yet.
@@ -67,19 +67,19 @@ public final class EndTransactionHandler {
                 .setResolution(decision == COMMIT ? TransactionResolution.COMMIT : TransactionResolution.ROLLBACK)
                 .build();
         String clientId = request.clientId(ClientState.PRODUCER + request.text("producerGroup"));
-        request.call(MessagingServiceGrpc.getEndTransactionMethod(), clientId, end, PATIENCE, response -> {
+        request.call(MessagingServiceGrpc.getEndTransactionMethod(), clientId, end, TIMEOUT, response -> {
             if (response.getStatus().getCode() != Code.OK) {
                 log.debug(
                         "a transaction did not end as its producer said messageId={} reason={}",
                         messageId,
                         response.getStatus().getMessage());
             }
-            request.refuse(response.getStatus());
+            request.respondWith(response.getStatus());
         });
     }
 
     /** Whether a name server relays the signature of this request to a broker. */
-    static boolean isRelayedWithSignature(Frame frame) {
+    static boolean isRelayedWithSignature(RemotingFrame frame) {
         return RequestCode.END_TRANSACTION.matches(frame)
                 && frame.heldBytes() + frame.body().size() <= RELAYED_BYTES_MAX;
     }

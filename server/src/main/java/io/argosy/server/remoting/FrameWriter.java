@@ -20,7 +20,7 @@ final class FrameWriter {
      */
     static final int BUFFER_BYTES = 16 << 10;
 
-    private record Pending(Frame frame, Runnable written) {}
+    private record Pending(RemotingFrame frame, Runnable written) {}
 
     private final ChannelHandlerContext channel;
 
@@ -34,7 +34,7 @@ final class FrameWriter {
     }
 
     /** @param written runs on the connection's thread when the frame is in the socket, or the connection is closed */
-    void write(Frame frame, Runnable written) {
+    void write(RemotingFrame frame, Runnable written) {
         boolean schedule;
         boolean large;
         synchronized (this) {

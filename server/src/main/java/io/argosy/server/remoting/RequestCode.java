@@ -79,7 +79,7 @@ public enum RequestCode {
         this.numbers = numbers;
     }
 
-    static Optional<RequestCode> of(Frame frame) {
+    static Optional<RequestCode> of(RemotingFrame frame) {
         return Optional.ofNullable(BY_NUMBER.get(frame.code()));
     }
 
@@ -89,7 +89,7 @@ public enum RequestCode {
     }
 
     /** Returns whether the frame is a request of this kind. */
-    public boolean matches(Frame frame) {
+    public boolean matches(RemotingFrame frame) {
         return BY_NUMBER.get(frame.code()) == this;
     }
 
@@ -99,7 +99,7 @@ public enum RequestCode {
     }
 
     /** Returns whether the frame carries messages of a producer. */
-    static boolean isSend(Frame frame) {
+    static boolean isSend(RemotingFrame frame) {
         return of(frame)
                 .filter(code -> code.compareTo(SEND) >= 0 && code.compareTo(REPLY_SHORT) <= 0)
                 .isPresent();

@@ -5,15 +5,15 @@ import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.Status;
 import io.argosy.server.listener.ByteBudget;
 import io.argosy.server.listener.ClientConnection;
-import io.argosy.server.listener.ClientPort;
-import io.argosy.server.listener.LargeRequest;
-import io.argosy.server.listener.UnreadResponses;
-import io.argosy.wire.access.Identity;
+import io.argosy.server.listener.ClientListenerFactory;
+import io.argosy.server.listener.RequestSizeListener;
+import io.argosy.server.listener.UnreadResponseCounter;
+import io.argosy.wire.access.AuthenticationResult;
 import io.argosy.wire.name.Namespaces;
 import io.argosy.wire.protocol.ClientHeaders;
-import io.argosy.wire.protocol.ClientMethod;
-import io.argosy.wire.protocol.NamesInRequests;
-import io.argosy.wire.protocol.NamesInRequests.Named;
+import io.argosy.wire.protocol.ClientRpcMethod;
+import io.argosy.wire.protocol.RequestNamespaceResolver;
+import io.argosy.wire.protocol.RequestNamespaceResolver.Qualified;
 import io.argosy.wire.protocol.Statuses;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
@@ -31,13 +31,13 @@ import java.util.Optional;
  * <p>The call charges the request to the client memory budget until the call ends, and the responses until the client
  * has read them.
  */
-public final class IncomingCall implements LargeRequest {
+public final class IncomingCall implements RequestSizeListener {
 
     /** The estimated memory of a call, excluding its request. */
     private static final int OVERHEAD_BYTES = 512;
 
     /** The memory of an open stream, which a call is charged for while its request is incomplete. */
-    private static final int STREAM_BYTES = UnreadResponses.STREAM_BYTES;
+    private static final int STREAM_BYTES = UnreadResponseCounter.STREAM_BYTES;
 
     /** The time limit for receiving a large request on a server that cannot verify the caller. */
     private static final Duration UNVERIFIED_LARGE_REQUEST_MAX = Duration.ofSeconds(30);
@@ -46,12 +46,12 @@ public final class IncomingCall implements LargeRequest {
     private static final int UNCOUNTED_BYTES_MAX = 4 << 10;
 
     private final ServerCall<ByteString, ByteString> call;
-    private final ClientMethod method;
+    private final ClientRpcMethod method;
     private final ClientHeaders headers;
     private final ClientConnection connection;
-    private final Admission admission;
+    private final HeaderAuthResult admission;
     private final ByteBudget answers;
-    private final CallTime time;
+    private final ClientCallDeadline time;
     private final int stream;
     private final InstantSource clock;
     private ByteString request = ByteString.EMPTY;
@@ -78,10 +78,10 @@ public final class IncomingCall implements LargeRequest {
 
     IncomingCall(
             ServerCall<ByteString, ByteString> call,
-            ClientMethod method,
+            ClientRpcMethod method,
             ClientHeaders headers,
-            Admission admission,
-            CallTime time,
+            HeaderAuthResult admission,
+            ClientCallDeadline time,
             InstantSource clock) {
         this.call = call;
         this.method = method;
@@ -90,13 +90,13 @@ public final class IncomingCall implements LargeRequest {
         this.admission = admission;
         this.requests = connection.shareOf(
                 connection.limits().requests(), admission.identity().user());
-        this.answers = connection.limits().answers().of(admission.identity().user());
+        this.answers = connection.limits().responses().of(admission.identity().user());
         this.time = time;
         this.stream = connection.expect(this);
         this.clock = clock;
     }
 
-    public ClientMethod method() {
+    public ClientRpcMethod method() {
         return method;
     }
 
@@ -110,12 +110,12 @@ public final class IncomingCall implements LargeRequest {
     }
 
     /** Returns the caller, as authenticated when the call began. */
-    public Identity identity() {
+    public AuthenticationResult identity() {
         return admission.identity();
     }
 
     /** Returns the caller's share of the memory for responses. */
-    public ByteBudget answerMemory() {
+    public ByteBudget responseMemory() {
         return answers;
     }
 
@@ -143,14 +143,14 @@ public final class IncomingCall implements LargeRequest {
      *
      * @return false if the call was rejected because it uses several namespaces
      */
-    boolean nameFully(Namespaces namespaces) {
-        Named<ByteString> named = NamesInRequests.in(method, request, headers.namespace(), namespaces);
-        if (named.ofSeveral()) {
-            answer(Named.OF_SEVERAL);
+    boolean qualifyNames(Namespaces namespaces) {
+        Qualified<ByteString> named = RequestNamespaceResolver.in(method, request, headers.namespace(), namespaces);
+        if (named.mixed()) {
+            respond(Qualified.MIXED_NAMESPACES);
             return false;
         }
         request = named.request();
-        namespace = named.apart();
+        namespace = named.isolated();
         return true;
     }
 
@@ -172,19 +172,20 @@ public final class IncomingCall implements LargeRequest {
      */
     private void chargeIncomplete(long bytes) {
         if (endProbation.isEmpty() && (admission.unauthenticated() || !count(bytes))) {
-            endProbation = Optional.of(connection.putOnProbation(stream, ClientPort.UNAUTHENTICATED_REQUEST_MAX));
+            endProbation =
+                    Optional.of(connection.putOnProbation(stream, ClientListenerFactory.UNAUTHENTICATED_REQUEST_MAX));
         }
     }
 
     /** Reserves memory for the request. A large request waits for it until shortly before the client's deadline. */
     @Override
     public void announced(int sizeBytes, Runnable letIn) {
-        if (sizeBytes <= ClientPort.UNSOLICITED_BYTES_MAX) {
+        if (sizeBytes <= ClientListenerFactory.UNSOLICITED_BYTES_MAX) {
             chargeIncomplete((long) STREAM_BYTES + sizeBytes);
         } else if (admission.rejection().isPresent()) {
-            answer(admission.rejection().get());
-        } else if (sizeBytes > ClientPort.REQUEST_BYTES_MAX) {
-            refuseTooLarge(sizeBytes);
+            respond(admission.rejection().get());
+        } else if (sizeBytes > ClientListenerFactory.REQUEST_BYTES_MAX) {
+            rejectTooLarge(sizeBytes);
         } else if (count(0)) {
             // From here on, the bounded queue accounts for the stream.
             endProbation.ifPresent(Runnable::run);
@@ -198,18 +199,18 @@ public final class IncomingCall implements LargeRequest {
 
     @Override
     public void exceeded() {
-        refuse(Code.BAD_REQUEST, "the call has more than one request message");
+        reject(Code.BAD_REQUEST, "the call has more than one request message");
     }
 
     private void awaitMemory(int sizeBytes, Runnable letIn) {
-        Optional<ByteBudget.Waiting> waiting = requests.await(sizeBytes, () -> admitted(sizeBytes, letIn));
+        Optional<ByteBudget.PendingReservation> waiting = requests.await(sizeBytes, () -> admitted(sizeBytes, letIn));
         if (waiting.isEmpty()) {
-            refuseNoMemory();
+            rejectNoMemory();
         } else if (!isAdmitted()) {
-            onCancel(waiting.get()::giveUp);
-            time.whenShort(() -> {
-                if (waiting.get().giveUp()) {
-                    refuseNoMemory();
+            onCancel(waiting.get()::cancel);
+            time.beforeDeadline(() -> {
+                if (waiting.get().cancel()) {
+                    rejectNoMemory();
                 }
             });
         }
@@ -225,7 +226,7 @@ public final class IncomingCall implements LargeRequest {
         if (wanted) {
             letIn.run();
         } else {
-            requests.giveBack(sizeBytes);
+            requests.release(sizeBytes);
         }
     }
 
@@ -240,10 +241,10 @@ public final class IncomingCall implements LargeRequest {
      * @return false if the call has ended and the request must be discarded
      */
     boolean received(int sizeBytes) {
-        if (sizeBytes > ClientPort.REQUEST_BYTES_MAX) {
-            refuseTooLarge(sizeBytes);
-        } else if (sizeBytes > ClientPort.UNSOLICITED_BYTES_MAX && !growTo(sizeBytes)) {
-            refuseNoMemory();
+        if (sizeBytes > ClientListenerFactory.REQUEST_BYTES_MAX) {
+            rejectTooLarge(sizeBytes);
+        } else if (sizeBytes > ClientListenerFactory.UNSOLICITED_BYTES_MAX && !growTo(sizeBytes)) {
+            rejectNoMemory();
         }
         return !hasEnded();
     }
@@ -272,12 +273,12 @@ public final class IncomingCall implements LargeRequest {
             return false;
         }
         request = bytes;
-        if (bytes.size() > ClientPort.REQUEST_BYTES_MAX) {
-            refuseTooLarge(bytes.size());
+        if (bytes.size() > ClientListenerFactory.REQUEST_BYTES_MAX) {
+            rejectTooLarge(bytes.size());
             return false;
         }
         if (!count((long) bytes.size() + OVERHEAD_BYTES)) {
-            refuseNoMemory();
+            rejectNoMemory();
             return false;
         }
         return true;
@@ -296,25 +297,25 @@ public final class IncomingCall implements LargeRequest {
                 return false;
             }
             if (more > 0 && admitted) {
-                requests.takeAnyway(more);
+                requests.forceTake(more);
             }
             requestBytes = bytes;
         }
         if (more < 0) {
-            requests.giveBack(-more); // Release outside the lock, because releasing can admit other calls.
+            requests.release(-more); // Release outside the lock, because releasing can admit other calls.
         }
         return true;
     }
 
-    private void refuseTooLarge(int sizeBytes) {
-        refuse(
-                method == ClientMethod.SEND_MESSAGE ? Code.MESSAGE_BODY_TOO_LARGE : Code.PAYLOAD_TOO_LARGE,
-                "the request has " + sizeBytes + " bytes; the maximum is " + ClientPort.BODY_BYTES_MAX
-                        + " for a message body, and for a request " + ClientPort.REQUEST_BYTES_MAX);
+    private void rejectTooLarge(int sizeBytes) {
+        reject(
+                method == ClientRpcMethod.SEND_MESSAGE ? Code.MESSAGE_BODY_TOO_LARGE : Code.PAYLOAD_TOO_LARGE,
+                "the request has " + sizeBytes + " bytes; the maximum is " + ClientListenerFactory.BODY_BYTES_MAX
+                        + " for a message body, and for a request " + ClientListenerFactory.REQUEST_BYTES_MAX);
     }
 
-    private void refuseNoMemory() {
-        refuse(Code.TOO_MANY_REQUESTS, "the server's request memory is full and nothing was done, try again");
+    private void rejectNoMemory() {
+        reject(Code.TOO_MANY_REQUESTS, "the server's request memory is full and nothing was done, try again");
     }
 
     /** Sends a response message. */
@@ -329,7 +330,7 @@ public final class IncomingCall implements LargeRequest {
         call.sendMessage(response);
         answerBytes += response.size();
         if (answerBytes > UNCOUNTED_BYTES_MAX) {
-            answers.takeAnyway(answerBytes - countedAnswerBytes);
+            answers.forceTake(answerBytes - countedAnswerBytes);
             countedAnswerBytes = answerBytes;
         }
     }
@@ -340,13 +341,13 @@ public final class IncomingCall implements LargeRequest {
     }
 
     /** Sends an error status in the method's response type and completes the call. */
-    public void refuse(Code code, String detail) {
-        answer(Statuses.of(code, detail));
+    public void reject(Code code, String detail) {
+        respond(Statuses.of(code, detail));
     }
 
-    /** Like {@link #refuse(Code, String)}, with a prepared status. */
-    public void answer(Status status) {
-        for (ByteString response : method.refusal(status, request, now())) {
+    /** Like {@link #reject(Code, String)}, with a prepared status. */
+    public void respond(Status status) {
+        for (ByteString response : method.errorResponse(status, request, now())) {
             next(response);
         }
         complete();
@@ -426,7 +427,7 @@ public final class IncomingCall implements LargeRequest {
                 call.sendHeaders(new Metadata());
             }
             if (countedAnswerBytes > 0 && !call.isReady()) {
-                time.whenReadTooSlowly(this::breakOff);
+                time.whenReadTooSlowly(this::resetStream);
             }
             unread = stream != 0; // A remoting connection has no streams, and limits its unread responses itself.
             if (unread) {
@@ -434,11 +435,10 @@ public final class IncomingCall implements LargeRequest {
             }
             call.close(status, new Metadata());
             request =
-                    ByteString
-                            .EMPTY; // Release the request, because this object may live until the client has read the
-                                    // response.
+                    ByteString.EMPTY; // Release the request, because this object may live until the client has read the
+            // response.
         }
-        requests.giveBack(bytes);
+        requests.release(bytes);
     }
 
     void clientGone() {
@@ -456,11 +456,11 @@ public final class IncomingCall implements LargeRequest {
             bytes = requestBytes;
         }
         actions.forEach(Runnable::run);
-        requests.giveBack(bytes);
+        requests.release(bytes);
     }
 
     /** Resets the stream, which discards the unread responses. */
-    void breakOff() {
+    void resetStream() {
         connection.reset(stream);
     }
 
@@ -480,7 +480,7 @@ public final class IncomingCall implements LargeRequest {
             countedAnswerBytes = 0;
         }
         if (bytes > 0) {
-            answers.giveBack(bytes);
+            answers.release(bytes);
         }
         actions.forEach(Runnable::run);
     }

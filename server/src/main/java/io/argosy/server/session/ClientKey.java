@@ -1,6 +1,6 @@
 package io.argosy.server.session;
 
-import io.argosy.wire.access.Identity;
+import io.argosy.wire.access.AuthenticationResult;
 
 /**
  * Builds and parses the key that identifies a client on the servers. It combines the client ID and the user, because
@@ -13,7 +13,7 @@ public final class ClientKey {
 
     private ClientKey() {}
 
-    public static String of(Identity identity, String clientId) {
+    public static String of(AuthenticationResult identity, String clientId) {
         return of(identity.user(), clientId);
     }
 

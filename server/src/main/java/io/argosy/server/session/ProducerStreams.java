@@ -1,7 +1,7 @@
 package io.argosy.server.session;
 
 import io.argosy.proto.v2.TelemetryCommand;
-import io.argosy.server.session.TelemetryStreams.Offered;
+import io.argosy.server.session.TelemetryStreamHandler.OfferResult;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -37,5 +37,5 @@ public interface ProducerStreams {
      * @param user the user who sent the message that the command refers to, or empty if unknown
      * @param needs the permissions that the client must currently have to receive the command
      */
-    Offered offer(String client, String user, TelemetryCommand command, SessionGate.Claim needs);
+    OfferResult offer(String client, String user, TelemetryCommand command, ClientSessionAuthorizer.AccessClaim needs);
 }

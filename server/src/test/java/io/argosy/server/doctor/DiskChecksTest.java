@@ -2,7 +2,7 @@ package io.argosy.server.doctor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.server.doctor.Finding.Verdict;
+import io.argosy.server.doctor.SystemCheckResult.Verdict;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
@@ -14,9 +14,9 @@ final class DiskChecksTest {
     @TempDir
     private Path folder;
 
-    private Finding fsyncOf(long millis) {
+    private SystemCheckResult fsyncOf(long millis) {
         AtomicLong nanos = new AtomicLong();
-        return new DiskChecks(Machine.at(folder), folder.resolve("not/there/yet"))
+        return new DiskChecks(LinuxSystemInfo.at(folder), folder.resolve("not/there/yet"))
                 .fsync(Duration.ofMillis(150), () -> nanos.addAndGet(millis * 1_000_000));
     }
 

@@ -2,7 +2,7 @@ package io.argosy.server.listener;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.server.listener.ByteBudget.Waiting;
+import io.argosy.server.listener.ByteBudget.PendingReservation;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -36,7 +36,7 @@ final class ByteBudgetTest {
 
         assertThat(budget.take(5000)).isTrue();
         assertThat(budget.take(1)).isFalse();
-        budget.giveBack(5000);
+        budget.release(5000);
         assertThat(budget.take(1)).isTrue();
         assertThat(budget.take(5000)).isFalse();
     }
@@ -45,18 +45,18 @@ final class ByteBudgetTest {
     void whoWaitsGetsRoomInOrderAndSmallOnesPassThoseThatDoNotFit() {
         ByteBudget budget = new ByteBudget(1000, 10);
         List<String> admitted = new ArrayList<>();
-        budget.takeAnyway(1000);
+        budget.forceTake(1000);
 
         budget.await(600, () -> admitted.add("600"));
         budget.await(300, () -> admitted.add("300"));
         budget.await(200, () -> admitted.add("200"));
         assertThat(admitted).isEmpty();
 
-        budget.giveBack(500);
+        budget.release(500);
         assertThat(admitted).containsExactly("300", "200");
-        budget.giveBack(500);
+        budget.release(500);
         assertThat(admitted).containsExactly("300", "200");
-        budget.giveBack(300);
+        budget.release(300);
         assertThat(admitted).containsExactly("300", "200", "600");
         assertThat(budget.taken()).isEqualTo(800);
     }
@@ -65,22 +65,24 @@ final class ByteBudgetTest {
     void whoGivesUpTakesNothing() {
         ByteBudget budget = new ByteBudget(1000, 10);
         List<String> admitted = new ArrayList<>();
-        budget.takeAnyway(1000);
-        Waiting first = budget.await(1000, () -> admitted.add("first")).orElseThrow();
-        Waiting second = budget.await(1000, () -> admitted.add("second")).orElseThrow();
+        budget.forceTake(1000);
+        PendingReservation first =
+                budget.await(1000, () -> admitted.add("first")).orElseThrow();
+        PendingReservation second =
+                budget.await(1000, () -> admitted.add("second")).orElseThrow();
 
-        assertThat(first.giveUp()).isTrue();
-        budget.giveBack(1000);
+        assertThat(first.cancel()).isTrue();
+        budget.release(1000);
 
         assertThat(admitted).containsExactly("second");
-        assertThat(second.giveUp()).isFalse();
+        assertThat(second.cancel()).isFalse();
         assertThat(budget.taken()).isEqualTo(1000);
     }
 
     @Test
     void onlySoManyMayWait() {
         ByteBudget budget = new ByteBudget(1000, 2);
-        budget.takeAnyway(1000);
+        budget.forceTake(1000);
 
         assertThat(budget.await(1, () -> {})).isPresent();
         assertThat(budget.await(1, () -> {})).isPresent();
@@ -92,7 +94,7 @@ final class ByteBudgetTest {
         ByteBudget budget = new ByteBudget(100L * LARGE, 10);
 
         assertThat(fill(budget.of("a"), LARGE)).isEqualTo(50);
-        budget.of("b").takeAnyway(20L * LARGE);
+        budget.of("b").forceTake(20L * LARGE);
 
         assertThat(budget.of("a").take(LARGE)).isFalse();
         assertThat(budget.of("a").take(100)).isTrue();
@@ -107,21 +109,21 @@ final class ByteBudgetTest {
         assertThat(budget.of("a").isFull()).isTrue();
         assertThat(budget.of("c").isFull()).isFalse();
 
-        budget.of("a").giveBack(900);
+        budget.of("a").release(900);
         assertThat(budget.of("b").take(1)).isTrue();
     }
 
     @Test
     void aShareLeavesPlacesInTheQueueToOthers() {
         ByteBudget budget = new ByteBudget(1000, 4);
-        budget.takeAnyway(1000);
+        budget.forceTake(1000);
 
         assertThat(budget.of("a").await(1, () -> {})).isPresent();
-        ByteBudget.Waiting second = budget.of("a").await(1, () -> {}).orElseThrow();
+        ByteBudget.PendingReservation second = budget.of("a").await(1, () -> {}).orElseThrow();
         assertThat(budget.of("a").await(1, () -> {})).isEmpty();
         assertThat(budget.of("b").await(1, () -> {})).isPresent();
 
-        second.giveUp();
+        second.cancel();
         assertThat(budget.of("a").await(1, () -> {})).isPresent();
     }
 

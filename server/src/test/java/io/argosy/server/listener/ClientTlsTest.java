@@ -7,11 +7,11 @@ import io.argosy.proto.v1.DescribeStoreRequest;
 import io.argosy.proto.v1.DescribeStoreResponse;
 import io.argosy.proto.v1.RaftPeerGrpc;
 import io.argosy.wire.protocol.ClientHeaders;
-import io.argosy.wire.tls.Authority;
-import io.argosy.wire.tls.Encryption;
+import io.argosy.wire.tls.CertificateAuthority;
 import io.argosy.wire.tls.PeerTls;
+import io.argosy.wire.tls.PemCodec;
 import io.argosy.wire.tls.PemFiles;
-import io.argosy.wire.tls.PemText;
+import io.argosy.wire.tls.ServerTlsConfig;
 import io.argosy.wire.tls.TlsUse;
 import io.grpc.Context;
 import io.grpc.Contexts;
@@ -62,10 +62,10 @@ final class ClientTlsTest {
     @TempDir
     private Path folder;
 
-    private Authority authority;
+    private CertificateAuthority authority;
     private Path trusted;
     private PemFiles files;
-    private ServerTls tls;
+    private ClientPortTls tls;
     private Server server;
     private final Tell tell = new Tell();
 
@@ -84,7 +84,7 @@ final class ClientTlsTest {
         @Override
         public <Q, A> ServerCall.Listener<Q> interceptCall(
                 ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-            passedOn = ClientHeaders.of(headers).passedOn();
+            passedOn = ClientHeaders.of(headers).forwarded();
             return Contexts.interceptCall(
                     Context.current().withValue(USER, ClientHeaders.of(headers).certifiedUser()), call, headers, next);
         }
@@ -92,18 +92,18 @@ final class ClientTlsTest {
 
     @BeforeEach
     void start() throws Exception {
-        authority = Authority.create("Company", now, YEAR, RANDOM);
+        authority = CertificateAuthority.create("Company", now, YEAR, RANDOM);
         files = new PemFiles(folder.resolve("server.pem"), folder.resolve("server.key"));
         trusted = folder.resolve("authority.pem");
-        Files.writeString(trusted, PemText.of(authority.certificate()));
+        Files.writeString(trusted, PemCodec.of(authority.certificate()));
         write(authority.forServer("broker-1", now, YEAR, RANDOM));
-        tls = ServerTls.of(
-                new Encryption(Optional.of(files), Optional.of(trusted), TlsUse.REQUIRED, TlsUse.PREFERRED),
+        tls = ClientPortTls.of(
+                new ServerTlsConfig(Optional.of(files), Optional.of(trusted), TlsUse.REQUIRED, TlsUse.PREFERRED),
                 peers,
                 "test",
                 now,
                 RANDOM);
-        server = ClientPort.builder(
+        server = ClientListenerFactory.builder(
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                         tls,
                         ClientLimits.ofProcess(1 << 10))
@@ -118,9 +118,9 @@ final class ClientTlsTest {
         server.shutdownNow();
     }
 
-    private void write(Authority.Issued issued) throws Exception {
-        Files.writeString(files.certificateChain(), PemText.of(issued.certificate()));
-        Files.writeString(files.key(), PemText.of(issued.key()));
+    private void write(CertificateAuthority.IssuedCertificate issued) throws Exception {
+        Files.writeString(files.certificateChain(), PemCodec.of(issued.certificate()));
+        Files.writeString(files.key(), PemCodec.of(issued.key()));
     }
 
     private SslContextBuilder client() {
@@ -159,8 +159,9 @@ final class ClientTlsTest {
 
     @Test
     void certificateOfTheAuthorityStandsForItsUser() throws Exception {
-        Authority.Issued shop = authority.forUser("shop", now, YEAR, RANDOM);
-        Authority.Issued stranger = Authority.create(now, YEAR, RANDOM).forUser("shop", now, YEAR, RANDOM);
+        CertificateAuthority.IssuedCertificate shop = authority.forUser("shop", now, YEAR, RANDOM);
+        CertificateAuthority.IssuedCertificate stranger =
+                CertificateAuthority.create(now, YEAR, RANDOM).forUser("shop", now, YEAR, RANDOM);
 
         assertThat(ask(shop.key(), shop.certificate())).isEqualTo("shop");
         assertThatThrownBy(() -> ask(stranger.key(), stranger.certificate())).hasMessageContaining("UNAVAILABLE");
@@ -169,7 +170,7 @@ final class ClientTlsTest {
     /** A machine may have the name of a user. */
     @Test
     void certificateForAServerStandsForNoUser() throws Exception {
-        Authority.Issued server = authority.forServer("shop", now, YEAR, RANDOM);
+        CertificateAuthority.IssuedCertificate server = authority.forServer("shop", now, YEAR, RANDOM);
 
         assertThat(ask(server.key(), server.certificate())).isEmpty();
     }
@@ -181,7 +182,7 @@ final class ClientTlsTest {
         claim.put(ClientHeaders.CERTIFIED_USER, "admin");
         NettyChannelBuilder anybody = channel().sslContext(client().build());
         NettyChannelBuilder otherServer = channel();
-        tls.passOn(otherServer);
+        tls.configureChannel(otherServer);
 
         assertThat(ask(anybody.intercept(MetadataUtils.newAttachHeadersInterceptor(claim))))
                 .isEmpty();
@@ -194,7 +195,7 @@ final class ClientTlsTest {
     void onlyServersMaySayThatTheyPassACallOn() throws Exception {
         Metadata claim = ClientHeaders.of(new Metadata()).toMetadata(true);
         NettyChannelBuilder otherServer = channel();
-        tls.passOn(otherServer);
+        tls.configureChannel(otherServer);
 
         ask(channel().sslContext(client().build()).intercept(MetadataUtils.newAttachHeadersInterceptor(claim)));
         assertThat(tell.passedOn).isFalse();
@@ -205,14 +206,14 @@ final class ClientTlsTest {
     @Test
     void changedFilesAreTakenWithoutARestart() throws Exception {
         assertThat(tls.describe(now).getCertificateSeconds()).isEqualTo(YEAR.toSeconds());
-        Authority other = Authority.create(now, YEAR, RANDOM);
+        CertificateAuthority other = CertificateAuthority.create(now, YEAR, RANDOM);
 
         Files.writeString(files.key(), "damaged");
-        tls.look();
+        tls.reload();
         assertThat(ask(channel().sslContext(client().build()))).isEmpty();
 
         write(other.forServer("broker-1", now, Duration.ofDays(3), RANDOM));
-        tls.look();
+        tls.reload();
         authority = other;
         assertThat(ask(channel().sslContext(client().build()))).isEmpty();
         assertThat(tls.describe(now).getCertificateSeconds())
@@ -222,15 +223,15 @@ final class ClientTlsTest {
     /** As while the two files are being copied. */
     @Test
     void keyOfAnotherCertificateIsNotTaken() throws Exception {
-        Authority.Issued next = authority.forServer("broker-1", now, Duration.ofDays(3), RANDOM);
+        CertificateAuthority.IssuedCertificate next = authority.forServer("broker-1", now, Duration.ofDays(3), RANDOM);
 
-        Files.writeString(files.certificateChain(), PemText.of(next.certificate()));
-        tls.look();
+        Files.writeString(files.certificateChain(), PemCodec.of(next.certificate()));
+        tls.reload();
         assertThat(ask(channel().sslContext(client().build()))).isEmpty();
         assertThat(tls.describe(now).getCertificateSeconds()).isEqualTo(YEAR.toSeconds());
 
         write(next);
-        tls.look();
+        tls.reload();
         assertThat(tls.describe(now).getCertificateSeconds())
                 .isEqualTo(Duration.ofDays(3).toSeconds());
     }
@@ -238,15 +239,15 @@ final class ClientTlsTest {
     /** Programs write such files for each other, some of them with words of their own in between. */
     @Test
     void certificatesAndKeyMayShareAFile() throws Exception {
-        Authority.Issued issued = authority.forServer("broker-1", now, YEAR, RANDOM);
-        String certificate = PemText.of(issued.certificate());
-        String key = PemText.of(issued.key());
+        CertificateAuthority.IssuedCertificate issued = authority.forServer("broker-1", now, YEAR, RANDOM);
+        String certificate = PemCodec.of(issued.certificate());
+        String key = PemCodec.of(issued.key());
         Path shared = folder.resolve("shared.pem");
-        Encryption encryption = new Encryption(
+        ServerTlsConfig encryption = new ServerTlsConfig(
                 Optional.of(new PemFiles(shared, shared)), Optional.of(shared), TlsUse.REQUIRED, TlsUse.PREFERRED);
         for (String content : List.of(
                 certificate + key,
-                key + certificate + PemText.of(authority.certificate()),
+                key + certificate + PemCodec.of(authority.certificate()),
                 (key + certificate).replace("\n", "\r\n"),
                 "\ufeff" + certificate + key,
                 "Bag Attributes\n    friendlyName: b-1 é\n" + key + "subject=CN = broker-1\n\n" + certificate + "--\n",
@@ -254,7 +255,7 @@ final class ClientTlsTest {
                 (certificate + key).replace(" CERTIFICATE", " X509 CERTIFICATE"))) {
             Files.writeString(shared, content);
 
-            ServerTls read = ServerTls.of(encryption, peers, "test", now, RANDOM);
+            ClientPortTls read = ClientPortTls.of(encryption, peers, "test", now, RANDOM);
 
             assertThat(read.describe(now).getCertificateSeconds()).as(content).isEqualTo(YEAR.toSeconds());
         }
@@ -262,12 +263,12 @@ final class ClientTlsTest {
 
     @Test
     void authorityStaysWhileItsFileHasNoCertificate() throws Exception {
-        Authority.Issued shop = authority.forUser("shop", now, YEAR, RANDOM);
+        CertificateAuthority.IssuedCertificate shop = authority.forUser("shop", now, YEAR, RANDOM);
 
         for (String content :
-                new String[] {"", "\n", PemText.of(authority.certificate()).substring(0, 100)}) {
+                new String[] {"", "\n", PemCodec.of(authority.certificate()).substring(0, 100)}) {
             Files.writeString(trusted, content);
-            tls.look();
+            tls.reload();
             assertThat(ask(shop.key(), shop.certificate())).isEqualTo("shop");
         }
     }

@@ -18,7 +18,7 @@ final class ConnectionLimitTest {
 
     private final ConnectionLimit limit = new ConnectionLimit(
             1000,
-            new Descriptors() {
+            new FileDescriptorCounter() {
                 @Override
                 public long open() {
                     return files + open.stream().filter(client -> !client.ended).count();
@@ -32,7 +32,7 @@ final class ConnectionLimitTest {
             () -> nowNanos);
 
     /** Ended is not closed: that happens on the connection's own thread. */
-    private static final class Client implements OpenConnections.Connection {
+    private static final class Client implements IdleConnectionTracker.Connection {
         int calls;
         boolean calling;
         boolean ended;
@@ -68,7 +68,7 @@ final class ConnectionLimitTest {
     @Test
     void filesOfTheLogTakeTheDescriptorsOfConnectionsThatAreUsedLeast() {
         assertThat(openAll()).isEqualTo(260);
-        limit.look();
+        limit.enforce();
         assertThat(ended()).isEmpty();
 
         files += 3;
@@ -77,11 +77,11 @@ final class ConnectionLimitTest {
         open.get(7).calls--;
         open.get(100).calls--;
         open.get(259).calls--;
-        limit.look();
+        limit.enforce();
         assertThat(ended()).containsExactlyInAnyOrder(7, 100, 259);
 
         wait(2);
-        limit.look();
+        limit.enforce();
         assertThat(ended()).hasSize(3);
     }
 
@@ -89,16 +89,16 @@ final class ConnectionLimitTest {
     void connectionWithoutCallsGivesWayAfterAWhile() {
         openAll();
         open.get(3).calling = true;
-        limit.look();
+        limit.enforce();
         wait(9);
         open.forEach(client -> client.calls++);
         open.get(3).calls--;
         open.get(4).calls--;
-        limit.look();
+        limit.enforce();
         assertThat(limit.opened(new Client())).isFalse();
 
         wait(2);
-        limit.look();
+        limit.enforce();
         assertThat(limit.opened(new Client())).isTrue();
         assertThat(ended()).containsExactly(4);
         assertThat(limit.opened(new Client())).isFalse();
@@ -107,7 +107,7 @@ final class ConnectionLimitTest {
 
     @Test
     void memoryIsALimitToo() {
-        ConnectionLimit small = new ConnectionLimit(3, Descriptors.ofProcess(), System::nanoTime);
+        ConnectionLimit small = new ConnectionLimit(3, FileDescriptorCounter.ofProcess(), System::nanoTime);
 
         for (int i = 0; i < 3; i++) {
             assertThat(small.opened(new Client())).isTrue();
@@ -119,20 +119,20 @@ final class ConnectionLimitTest {
 
     @Test
     void everyOtherRefusedOneOfAMachineMayStayToBeToldWhyButOnlyAFewAtATime() {
-        assertThat(limit.mayBeTold(client(1, 1001))).isFalse();
-        assertThat(limit.mayBeTold(client(1, 1002))).isTrue();
-        assertThat(limit.mayBeTold(client(1, 1003))).isFalse();
+        assertThat(limit.mayNotify(client(1, 1001))).isFalse();
+        assertThat(limit.mayNotify(client(1, 1002))).isTrue();
+        assertThat(limit.mayNotify(client(1, 1003))).isFalse();
 
         for (int machine = 2; machine <= 10; machine++) {
-            assertThat(limit.mayBeTold(client(machine, 1001))).isFalse();
-            assertThat(limit.mayBeTold(client(machine, 1002))).isTrue();
+            assertThat(limit.mayNotify(client(machine, 1001))).isFalse();
+            assertThat(limit.mayNotify(client(machine, 1002))).isTrue();
         }
-        assertThat(limit.mayBeTold(client(11, 1001))).isFalse();
-        assertThat(limit.mayBeTold(client(11, 1002))).isFalse();
+        assertThat(limit.mayNotify(client(11, 1001))).isFalse();
+        assertThat(limit.mayNotify(client(11, 1002))).isFalse();
 
-        limit.told();
-        assertThat(limit.mayBeTold(client(11, 1003))).isFalse();
-        assertThat(limit.mayBeTold(client(11, 1004))).isTrue();
+        limit.notified();
+        assertThat(limit.mayNotify(client(11, 1003))).isFalse();
+        assertThat(limit.mayNotify(client(11, 1004))).isTrue();
     }
 
     private static InetSocketAddress client(int machine, int port) {

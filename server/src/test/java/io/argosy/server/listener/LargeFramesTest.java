@@ -3,7 +3,7 @@ package io.argosy.server.listener;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.argosy.wire.grpc.LargeFrames;
+import io.argosy.wire.grpc.Http2FrameSizeUpgrade;
 import io.argosy.wire.grpc.PeerEndpoints;
 import io.argosy.wire.tls.PeerTls;
 import io.argosy.wire.tls.SelfSignedCertificate;
@@ -78,15 +78,15 @@ final class LargeFramesTest {
         int proofBytes = 7;
         Server server = start(listener, (call, request) -> {
             if (request.length == proofBytes) {
-                PeerTls.proved(call.getAttributes());
+                PeerTls.authenticated(call.getAttributes());
             }
         });
         Caller peer = new Caller(server, tls::on);
 
         assertThat(peer.frameBytesAfter(100)).isEqualTo(SMALL_FRAME_BYTES);
-        assertThat(peer.frameBytesAfter(proofBytes)).isEqualTo(LargeFrames.FRAME_BYTES);
+        assertThat(peer.frameBytesAfter(proofBytes)).isEqualTo(Http2FrameSizeUpgrade.FRAME_BYTES);
         for (int i = 0; i < 20; i++) {
-            assertThat(peer.frameBytesAfter(8 + random.nextInt(1 << 20))).isEqualTo(LargeFrames.FRAME_BYTES);
+            assertThat(peer.frameBytesAfter(8 + random.nextInt(1 << 20))).isEqualTo(Http2FrameSizeUpgrade.FRAME_BYTES);
         }
     }
 
@@ -94,34 +94,36 @@ final class LargeFramesTest {
     void clientGetsLargeFramesWithItsFirstLargeMessage() throws Exception {
         Caller client = new Caller(startClientPort(ClientLimits.of(16 << 20, 16 << 20, 20)), plaintext -> {});
 
-        assertThat(client.frameBytesAfter(ClientPort.UNSOLICITED_BYTES_MAX)).isEqualTo(SMALL_FRAME_BYTES);
-        assertThat(client.frameBytesAfter(100_000)).isEqualTo(LargeFrames.FRAME_BYTES);
-        assertThat(client.frameBytesAfter(3 << 20)).isEqualTo(LargeFrames.FRAME_BYTES);
+        assertThat(client.frameBytesAfter(ClientListenerFactory.UNSOLICITED_BYTES_MAX))
+                .isEqualTo(SMALL_FRAME_BYTES);
+        assertThat(client.frameBytesAfter(100_000)).isEqualTo(Http2FrameSizeUpgrade.FRAME_BYTES);
+        assertThat(client.frameBytesAfter(3 << 20)).isEqualTo(Http2FrameSizeUpgrade.FRAME_BYTES);
     }
 
     @Test
     void userBeyondItsShareKeepsSmallFramesUntilAConnectionCloses() throws Exception {
         // The memory for large frames is enough for three connections, and one user can take at most half of it.
-        ClientLimits limits = ClientLimits.of(6L * LargeFrames.RETAINED_BYTES_MAX, 16 << 20, 20);
+        ClientLimits limits = ClientLimits.of(6L * Http2FrameSizeUpgrade.RETAINED_BYTES_MAX, 16 << 20, 20);
         Server server = startClientPort(limits);
         Caller first = new Caller(server, plaintext -> {});
         Caller second = new Caller(server, plaintext -> {});
-        assertThat(first.frameBytesAfter(100_000)).isEqualTo(LargeFrames.FRAME_BYTES);
+        assertThat(first.frameBytesAfter(100_000)).isEqualTo(Http2FrameSizeUpgrade.FRAME_BYTES);
         assertThat(second.frameBytesAfter(100_000)).isEqualTo(SMALL_FRAME_BYTES);
 
         user = "bob";
-        assertThat(new Caller(server, plaintext -> {}).frameBytesAfter(100_000)).isEqualTo(LargeFrames.FRAME_BYTES);
+        assertThat(new Caller(server, plaintext -> {}).frameBytesAfter(100_000))
+                .isEqualTo(Http2FrameSizeUpgrade.FRAME_BYTES);
 
         user = "alice";
         first.channel.shutdownNow();
-        await().until(() -> limits.largeFrames().taken() == LargeFrames.RETAINED_BYTES_MAX);
-        assertThat(second.frameBytesAfter(100_000)).isEqualTo(LargeFrames.FRAME_BYTES);
+        await().until(() -> limits.largeFrames().taken() == Http2FrameSizeUpgrade.RETAINED_BYTES_MAX);
+        assertThat(second.frameBytesAfter(100_000)).isEqualTo(Http2FrameSizeUpgrade.FRAME_BYTES);
     }
 
     private Server startClientPort(ClientLimits limits) throws Exception {
-        ServerTls tls = ServerTls.of(SelfSignedCertificate.create("argosy", Instant.now(), new SecureRandom()));
+        ClientPortTls tls = ClientPortTls.of(SelfSignedCertificate.create("argosy", Instant.now(), new SecureRandom()));
         return start(
-                ClientPort.builder(ANY_PORT, tls, limits),
+                ClientListenerFactory.builder(ANY_PORT, tls, limits),
                 (call, request) -> ClientConnection.of(call).enableLargeFramesFor(user, request.length));
     }
 

@@ -71,11 +71,11 @@ class PeerEndpointsTest {
     @Test
     void everyListenerPermitsPingsTwiceAsOftenAsOurClientsSendThem() throws Exception {
         InetSocketAddress anywhere = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
-        ServerTls tls = ServerTls.of(SelfSignedCertificate.create("test", Instant.now(), new SecureRandom()));
+        ClientPortTls tls = ClientPortTls.of(SelfSignedCertificate.create("test", Instant.now(), new SecureRandom()));
 
         assertThat(permittedPingSeconds(PeerEndpoints.listener(anywhere, 1 << 20)))
                 .isEqualTo(5);
-        assertThat(permittedPingSeconds(ClientPort.builder(anywhere, tls, ClientLimits.ofProcess(1 << 10))))
+        assertThat(permittedPingSeconds(ClientListenerFactory.builder(anywhere, tls, ClientLimits.ofProcess(1 << 10))))
                 .isEqualTo(5);
     }
 

@@ -12,9 +12,9 @@ import io.argosy.wire.auth.PeerAuthenticator;
 import io.argosy.wire.auth.PeerCredentials;
 import io.argosy.wire.auth.PeerProver;
 import io.argosy.wire.grpc.PeerEndpoints;
-import io.argosy.wire.tls.Encryption;
 import io.argosy.wire.tls.PeerTls;
 import io.argosy.wire.tls.SelfSignedCertificate;
+import io.argosy.wire.tls.ServerTlsConfig;
 import io.grpc.ConnectivityState;
 import io.grpc.Context;
 import io.grpc.Contexts;
@@ -99,7 +99,7 @@ class PeerTlsTest {
 
         void learn(String... secrets) throws IOException {
             write(secrets);
-            secret.look();
+            secret.reload();
         }
 
         int listen() throws IOException {
@@ -177,7 +177,7 @@ class PeerTlsTest {
     void otherSecretIsRefusedInTheHandshake() throws IOException {
         Member server = new Member(OLD);
         List<String> refused = new CopyOnWriteArrayList<>();
-        server.credentials.onRefusal((address, reason) -> refused.add(address + " " + reason));
+        server.credentials.onRejection((address, reason) -> refused.add(address + " " + reason));
         int port = server.listen();
         Member other = new Member(NEW);
 
@@ -249,7 +249,7 @@ class PeerTlsTest {
         server.learn(OLD, NEW, "a third secret, long enough");
         assertThat(new Member(OLD).ask(port)).startsWith("TLS");
         Files.delete(server.file);
-        server.secret.look();
+        server.secret.reload();
 
         assertThat(new Member(OLD).ask(port)).startsWith("TLS");
     }
@@ -313,7 +313,8 @@ class PeerTlsTest {
     @Test
     void theClientPortAcceptsAServerNameThatIsNotAHostName() throws Exception {
         PeerTls group = new Member(OLD).credentials.tls();
-        int port = start(clientPort(0, ServerTls.of(Encryption.DEFAULT, group, "broker", Instant.now(), RANDOM)));
+        int port =
+                start(clientPort(0, ClientPortTls.of(ServerTlsConfig.DEFAULT, group, "broker", Instant.now(), RANDOM)));
         SSLContext context = SSLContext.getInstance("TLS");
         context.init(null, InsecureTrustManagerFactory.INSTANCE.getTrustManagers(), RANDOM);
         try (SSLSocket socket = (SSLSocket) context.getSocketFactory().createSocket("127.0.0.1", port)) {
@@ -330,8 +331,8 @@ class PeerTlsTest {
         }
     }
 
-    private static NettyServerBuilder clientPort(int port, ServerTls tls) {
-        return ClientPort.builder(
+    private static NettyServerBuilder clientPort(int port, ClientPortTls tls) {
+        return ClientListenerFactory.builder(
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), port), tls, ClientLimits.ofProcess(1))
                 .addService(new Tell())
                 .intercept(new Sessions());
@@ -351,13 +352,14 @@ class PeerTlsTest {
     void otherBrokerGroupIsCheckedOnceItHasShownItsMark() throws Exception {
         Member caller = new Member(OLD);
         PeerTls group = new Member(OLD).credentials.tls();
-        int port = start(clientPort(0, ServerTls.of(Encryption.DEFAULT, group, "broker", Instant.now(), RANDOM)));
+        int port =
+                start(clientPort(0, ClientPortTls.of(ServerTlsConfig.DEFAULT, group, "broker", Instant.now(), RANDOM)));
         assertThat(passOn(caller, port)).startsWith("TLS");
 
         Server genuine = servers.get(servers.size() - 1);
         genuine.shutdownNow();
         genuine.awaitTermination();
-        start(clientPort(port, ServerTls.of(SelfSignedCertificate.create("impostor", Instant.now(), RANDOM))));
+        start(clientPort(port, ClientPortTls.of(SelfSignedCertificate.create("impostor", Instant.now(), RANDOM))));
 
         assertThatThrownBy(() -> passOn(caller, port))
                 .satisfies(failure -> assertThat(codeOf(failure))
@@ -371,8 +373,8 @@ class PeerTlsTest {
 
     @Test
     void portForClientsIsNotTakenForOneOfServers() throws Exception {
-        ServerTls tls = ServerTls.of(SelfSignedCertificate.create("test", Instant.now(), RANDOM));
-        int port = start(ClientPort.builder(
+        ClientPortTls tls = ClientPortTls.of(SelfSignedCertificate.create("test", Instant.now(), RANDOM));
+        int port = start(ClientListenerFactory.builder(
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), tls, ClientLimits.ofProcess(1)));
         Member caller = new Member(OLD);
 

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import io.argosy.proto.v2.MessageType;
 import io.argosy.server.listener.ClientLimits;
-import io.argosy.server.listener.ClientPort;
-import io.argosy.server.listener.ServerTls;
+import io.argosy.server.listener.ClientListenerFactory;
+import io.argosy.server.listener.ClientPortTls;
 import io.argosy.wire.name.Namespaces;
 import io.argosy.wire.route.RouteSource;
 import io.argosy.wire.tls.SelfSignedCertificate;
@@ -43,7 +43,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(60)
 class ClassicDoorTest {
 
-    private static final RouteSource.Group GROUP = new RouteSource.Group(
+    private static final RouteSource.BrokerGroup GROUP = new RouteSource.BrokerGroup(
             "g1",
             Optional.empty(),
             1,
@@ -54,33 +54,33 @@ class ClassicDoorTest {
                     new RouteSource.Replica(3, "b3", 10911, "b3:1", false)),
             Optional.empty());
 
-    private ClassicClients clients;
+    private RemotingDispatcher clients;
     private Server server;
 
     @BeforeEach
     void start() throws Exception {
         RouteSource routes = new RouteSource() {
             @Override
-            public List<Group> groups() {
+            public List<BrokerGroup> groups() {
                 return List.of(GROUP);
             }
 
             @Override
-            public List<Place> places(String topic) {
-                return topic.equals("t") ? List.of(new Place(GROUP, 4, List.of(MessageType.NORMAL))) : List.of();
+            public List<TopicQueues> places(String topic) {
+                return topic.equals("t") ? List.of(new TopicQueues(GROUP, 4, List.of(MessageType.NORMAL))) : List.of();
             }
         };
-        clients = new ClassicClients(
-                new ClassicClients.Parts(
+        clients = new RemotingDispatcher(
+                new RemotingDispatcher.Dependencies(
                         List.of(),
                         routes,
                         () -> Namespaces.NONE,
-                        ClassicKeys.ofBrokers(() -> false),
+                        RemotingAccessControl.ofBrokers(() -> false),
                         InstantSource.system()),
                 Optional.empty());
-        server = ClientPort.builder(
+        server = ClientListenerFactory.builder(
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-                        ServerTls.of(SelfSignedCertificate.create("test", Instant.now(), new SecureRandom())),
+                        ClientPortTls.of(SelfSignedCertificate.create("test", Instant.now(), new SecureRandom())),
                         ClientLimits.of(32 << 20, 32 << 20, 100),
                         Optional.of(clients))
                 .build()
@@ -97,17 +97,17 @@ class ClassicDoorTest {
     }
 
     private static byte[] request(boolean binary, int code, int opaque, Map<String, String> fields) {
-        return new Frame(binary, code, 0, 409, opaque, 0, "", fields, ByteString.EMPTY).encodeHead();
+        return new RemotingFrame(binary, code, 0, 409, opaque, 0, "", fields, ByteString.EMPTY).encodeHead();
     }
 
-    private static Frame answer(Socket socket) throws IOException {
+    private static RemotingFrame answer(Socket socket) throws IOException {
         DataInputStream in = new DataInputStream(socket.getInputStream());
         byte[] frame = new byte[in.readInt()];
         in.readFully(frame);
         ByteBuffer bytes = ByteBuffer.wrap(frame);
         int second = bytes.getInt();
-        int header = Frame.headerBytes(second);
-        return Frame.decode(second, bytes.slice(4, header))
+        int header = RemotingFrame.headerBytes(second);
+        return RemotingFrame.decode(second, bytes.slice(4, header))
                 .withBody(ByteString.copyFrom(frame, 4 + header, frame.length - 4 - header));
     }
 
@@ -122,7 +122,7 @@ class ClassicDoorTest {
                 out.flush();
             }
 
-            Frame answer = answer(socket);
+            RemotingFrame answer = answer(socket);
 
             assertThat(answer.code()).isZero();
             assertThat(answer.opaque()).isEqualTo(5);
@@ -147,9 +147,9 @@ class ClassicDoorTest {
                 trusting.getSocketFactory().createSocket(InetAddress.getLoopbackAddress(), server.getPort())) {
             socket.getOutputStream().write(request(false, 105, 7, Map.of("topic", "no")));
 
-            Frame answer = answer(socket);
+            RemotingFrame answer = answer(socket);
 
-            assertThat(answer.code()).isEqualTo(Result.NO_TOPIC);
+            assertThat(answer.code()).isEqualTo(RemotingResponseCode.NO_TOPIC);
             assertThat(answer.remark()).contains("no");
         }
     }
@@ -157,7 +157,7 @@ class ClassicDoorTest {
     @Test
     void aRequestThatIsTooLargeIsSkippedAndTheNextOneAnswered() throws Exception {
         try (Socket socket = connect()) {
-            byte[] head = new Frame(
+            byte[] head = new RemotingFrame(
                             true,
                             310,
                             0,
@@ -166,19 +166,19 @@ class ClassicDoorTest {
                             0,
                             "",
                             Map.of(),
-                            ByteString.copyFrom(new byte[ClientPort.REQUEST_BYTES_MAX]))
+                            ByteString.copyFrom(new byte[ClientListenerFactory.REQUEST_BYTES_MAX]))
                     .encodeHead();
             socket.getOutputStream().write(head);
-            socket.getOutputStream().write(new byte[ClientPort.REQUEST_BYTES_MAX]);
+            socket.getOutputStream().write(new byte[ClientListenerFactory.REQUEST_BYTES_MAX]);
             socket.getOutputStream().write(request(true, 9999, 2, Map.of()));
 
-            Frame refused = answer(socket);
-            Frame unknown = answer(socket);
+            RemotingFrame refused = answer(socket);
+            RemotingFrame unknown = answer(socket);
 
             assertThat(refused.opaque()).isEqualTo(1);
-            assertThat(refused.code()).isEqualTo(Result.ILLEGAL);
+            assertThat(refused.code()).isEqualTo(RemotingResponseCode.ILLEGAL);
             assertThat(unknown.opaque()).isEqualTo(2);
-            assertThat(unknown.code()).isEqualTo(Result.UNKNOWN_CODE);
+            assertThat(unknown.code()).isEqualTo(RemotingResponseCode.UNKNOWN_CODE);
         }
     }
 
@@ -188,16 +188,16 @@ class ClassicDoorTest {
         Map<String, String> question = Map.of("consumerGroup", "g", "topic", "t", "queueId", "0");
         try (Socket socket = connect()) {
             socket.getOutputStream().write(request(true, 14, 2, question));
-            Frame answer = answer(socket);
+            RemotingFrame answer = answer(socket);
 
             // The client misses the offset, and asks again later.
-            assertThat(answer.code()).isEqualTo(Result.DONE);
+            assertThat(answer.code()).isEqualTo(RemotingResponseCode.SUCCESS);
             assertThat(answer.fields()).isEmpty();
 
             // Others would take that for 0.
-            int other = Language.number("DOTNET");
+            int other = ClientLanguages.number("DOTNET");
             socket.getOutputStream()
-                    .write(new Frame(true, 14, other, 409, 3, 0, "", question, ByteString.EMPTY).encodeHead());
+                    .write(new RemotingFrame(true, 14, other, 409, 3, 0, "", question, ByteString.EMPTY).encodeHead());
             assertReset(socket);
         }
     }
@@ -228,9 +228,11 @@ class ClassicDoorTest {
                 "shop",
                 "more",
                 IntStream.range(0, 9).mapToObj(Integer::toString).collect(Collectors.joining()));
-        Frame frame = Frame.request(RemotingSocket.HEARTBEAT, 1, false, fields, ByteString.copyFromUtf8("text"));
+        RemotingFrame frame =
+                RemotingFrame.request(RemotingSocket.HEARTBEAT, 1, false, fields, ByteString.copyFromUtf8("text"));
 
-        Request kept = new Request(new ClassicConnection(clients, null, Optional.empty()), frame).apart(why -> {});
+        RemotingRequest kept =
+                new RemotingRequest(new RemotingConnection(clients, null, Optional.empty()), frame).detached(why -> {});
 
         assertThat(kept.frame.body().isEmpty()).isTrue();
         assertThat(kept.frame.fields()).containsOnlyKeys("nsd", "ns");
@@ -242,9 +244,9 @@ class ClassicDoorTest {
         try (Socket socket = connect()) {
             socket.getOutputStream().write(request(true, RemotingSocket.PULL, 1, Map.of()));
 
-            Frame answer = answer(socket);
+            RemotingFrame answer = answer(socket);
 
-            assertThat(answer.code()).isEqualTo(Result.UNKNOWN_CODE);
+            assertThat(answer.code()).isEqualTo(RemotingResponseCode.UNKNOWN_CODE);
             assertThat(answer.remark()).contains("addresses of replicas");
         }
     }

@@ -56,7 +56,7 @@ public final class FrameClient implements AutoCloseable {
         }
 
         public String id() {
-            return properties.getOrDefault(Properties.ID, offsetId());
+            return properties.getOrDefault(RemotingProperties.ID, offsetId());
         }
 
         private static Stored decode(ByteBuffer in) {
@@ -66,7 +66,8 @@ public final class FrameClient implements AutoCloseable {
             in.position(84);
             String body = text(in, in.getInt());
             String topic = text(in, in.get() & 0xff);
-            return new Stored(topic, body, Properties.parse(text(in, in.getShort())), reconsumeTimes, host, position);
+            return new Stored(
+                    topic, body, RemotingProperties.parse(text(in, in.getShort())), reconsumeTimes, host, position);
         }
 
         private static String text(ByteBuffer in, int length) {
@@ -79,7 +80,7 @@ public final class FrameClient implements AutoCloseable {
     private final Socket socket;
     private final String user;
     private final String secret;
-    private final Deque<Frame> serverRequests = new ArrayDeque<>();
+    private final Deque<RemotingFrame> serverRequests = new ArrayDeque<>();
     private int opaque;
 
     public FrameClient(int port, String user, String secret) throws IOException {
@@ -92,14 +93,14 @@ public final class FrameClient implements AutoCloseable {
 
     /** Properties as the field of a send. */
     public static String properties(Map<String, String> properties) {
-        return Properties.text(properties);
+        return RemotingProperties.text(properties);
     }
 
     /** The headers with which a name server relays a request whose signed bytes are the content. */
     public static Metadata relayedHeaders(String user, String secret, String content) {
         Metadata headers = new Metadata();
         headers.put(Metadata.Key.of("x-mq-client-id", Metadata.ASCII_STRING_MARSHALLER), "relayed");
-        new ClassicSignature(user, content.getBytes(UTF_8), signature(secret, content)).putInto(headers);
+        new RemotingSignature(user, content.getBytes(UTF_8), signature(secret, content)).putInto(headers);
         return headers;
     }
 
@@ -109,9 +110,9 @@ public final class FrameClient implements AutoCloseable {
         signed.put("Signature", signature(secret, String.join("", signed.values()) + body));
         ByteString bytes = ByteString.copyFromUtf8(body);
         socket.getOutputStream()
-                .write(new Frame(true, code, 0, VERSION_4_9_8, ++opaque, 0, "", signed, bytes).encodeHead());
+                .write(new RemotingFrame(true, code, 0, VERSION_4_9_8, ++opaque, 0, "", signed, bytes).encodeHead());
         bytes.writeTo(socket.getOutputStream());
-        Frame frame = read();
+        RemotingFrame frame = read();
         while (!frame.isResponse()) {
             serverRequests.add(frame);
             frame = read();
@@ -124,7 +125,7 @@ public final class FrameClient implements AutoCloseable {
         return reply(serverRequests.isEmpty() ? read() : serverRequests.remove());
     }
 
-    private static Reply reply(Frame frame) {
+    private static Reply reply(RemotingFrame frame) {
         return new Reply(frame.code(), frame.remark(), frame.fields(), frame.body());
     }
 
@@ -138,14 +139,14 @@ public final class FrameClient implements AutoCloseable {
         }
     }
 
-    private Frame read() throws IOException {
+    private RemotingFrame read() throws IOException {
         DataInputStream in = new DataInputStream(socket.getInputStream());
         byte[] frame = new byte[in.readInt()];
         in.readFully(frame);
         ByteBuffer bytes = ByteBuffer.wrap(frame);
         int second = bytes.getInt();
-        int header = Frame.headerBytes(second);
-        return Frame.decode(second, bytes.slice(4, header))
+        int header = RemotingFrame.headerBytes(second);
+        return RemotingFrame.decode(second, bytes.slice(4, header))
                 .withBody(ByteString.copyFrom(frame, 4 + header, frame.length - 4 - header));
     }
 

@@ -74,7 +74,8 @@ final class FrameWriterTest {
     }
 
     private void write(int opaque, int bodyBytes) {
-        Frame frame = Frame.request(1, opaque, false, Map.of(), ByteString.copyFromUtf8("b".repeat(bodyBytes)));
+        RemotingFrame frame =
+                RemotingFrame.request(1, opaque, false, Map.of(), ByteString.copyFromUtf8("b".repeat(bodyBytes)));
         expected = expected.concat(ByteString.copyFrom(frame.encodeHead())).concat(frame.body());
         writer.write(frame, () -> written.add(opaque));
     }

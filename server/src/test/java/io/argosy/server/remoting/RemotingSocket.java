@@ -63,7 +63,7 @@ public final class RemotingSocket implements AutoCloseable {
 
     /** Encodes the properties of a message. */
     public static String properties(Map<String, String> properties) {
-        return Properties.text(properties);
+        return RemotingProperties.text(properties);
     }
 
     /** Returns a zlib stream of this many zero bytes. */
@@ -93,7 +93,7 @@ public final class RemotingSocket implements AutoCloseable {
     /** Sends a request and returns its response. Requests of the server are skipped. */
     public Received call(int code, Map<String, String> fields, ByteString body) throws IOException {
         send(code, fields, body);
-        Frame frame = read();
+        RemotingFrame frame = read();
         while (!frame.isResponse() || frame.opaque() != opaque) {
             frame = read();
         }
@@ -111,7 +111,7 @@ public final class RemotingSocket implements AutoCloseable {
             all.put("AccessKey", user);
             all.put("Signature", signature(String.join("", all.values()), body));
         }
-        Frame frame = new Frame(true, code, 0, 409, ++opaque, 0, "", all, body);
+        RemotingFrame frame = new RemotingFrame(true, code, 0, 409, ++opaque, 0, "", all, body);
         socket.getOutputStream()
                 .write(ByteString.copyFrom(frame.encodeHead()).concat(body).toByteArray());
     }
@@ -121,7 +121,7 @@ public final class RemotingSocket implements AutoCloseable {
         return received(read());
     }
 
-    private static Received received(Frame frame) {
+    private static Received received(RemotingFrame frame) {
         return new Received(frame.code(), frame.remark(), frame.fields(), frame.body());
     }
 
@@ -137,14 +137,14 @@ public final class RemotingSocket implements AutoCloseable {
         }
     }
 
-    private Frame read() throws IOException {
+    private RemotingFrame read() throws IOException {
         DataInputStream in = new DataInputStream(socket.getInputStream());
         byte[] frame = new byte[in.readInt()];
         in.readFully(frame);
         ByteBuffer bytes = ByteBuffer.wrap(frame);
         int second = bytes.getInt();
-        int header = Frame.headerBytes(second);
-        return Frame.decode(second, bytes.slice(4, header))
+        int header = RemotingFrame.headerBytes(second);
+        return RemotingFrame.decode(second, bytes.slice(4, header))
                 .withBody(ByteString.copyFrom(frame, 4 + header, frame.length - 4 - header));
     }
 

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.argosy.proto.v2.Code;
 import io.argosy.server.listener.ClientLimits;
-import io.argosy.server.listener.ClientPort;
-import io.argosy.server.listener.ServerTls;
+import io.argosy.server.listener.ClientListenerFactory;
+import io.argosy.server.listener.ClientPortTls;
 import io.argosy.wire.name.Namespaces;
 import io.argosy.wire.tls.SelfSignedCertificate;
 import io.grpc.Server;
@@ -43,15 +43,15 @@ final class LateRequestsTest {
 
     @BeforeEach
     void start() throws Exception {
-        ServerTls tls = ServerTls.of(SelfSignedCertificate.create("argosy", Instant.now(), new SecureRandom()));
-        server = ClientPort.builder(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), tls, limits)
-                .addService(new ClientPlane(
-                                headers -> Admission.OPEN,
+        ClientPortTls tls = ClientPortTls.of(SelfSignedCertificate.create("argosy", Instant.now(), new SecureRandom()));
+        server = ClientListenerFactory.builder(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), tls, limits)
+                .addService(new ClientGrpcServiceFactory(
+                                headers -> HeaderAuthResult.OPEN,
                                 () -> Namespaces.NONE,
                                 InstantSource.system(),
                                 System::nanoTime)
-                        .official(
-                                call -> call.refuse(Code.OK, "done"),
+                        .messagingService(
+                                call -> call.reject(Code.OK, "done"),
                                 (call, headers) -> new ServerCall.Listener<ByteString>() {}))
                 .build()
                 .start();
@@ -103,7 +103,7 @@ final class LateRequestsTest {
 
     @Test
     void restOfLargeRequestsThatWereRefusedEndsNoOtherCall() throws Exception {
-        limits.requests().takeAnyway(BUDGET_BYTES * 3 / 4);
+        limits.requests().forceTake(BUDGET_BYTES * 3 / 4);
         for (int i = 0; i < MANY_CALLS; i++) {
             int large = client.begin("400m");
             client.data(large, 0, beginningOfMessage(1 << 20));

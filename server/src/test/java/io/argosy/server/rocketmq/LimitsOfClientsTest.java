@@ -16,8 +16,8 @@ import io.argosy.proto.v2.SendMessageResponse;
 import io.argosy.proto.v2.TelemetryCommand;
 import io.argosy.server.listener.ClientConnection;
 import io.argosy.server.listener.ClientLimits;
-import io.argosy.server.listener.ClientPort;
-import io.argosy.server.listener.ServerTls;
+import io.argosy.server.listener.ClientListenerFactory;
+import io.argosy.server.listener.ClientPortTls;
 import io.argosy.wire.name.Namespaces;
 import io.argosy.wire.tls.SelfSignedCertificate;
 import io.grpc.CallOptions;
@@ -70,14 +70,16 @@ final class LimitsOfClientsTest {
 
     private Server start() {
         try {
-            ServerTls tls = ServerTls.of(SelfSignedCertificate.create("argosy", Instant.now(), new SecureRandom()));
-            return ClientPort.builder(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), tls, limits)
-                    .addService(new ClientPlane(
-                                    headers -> Admission.OPEN,
+            ClientPortTls tls =
+                    ClientPortTls.of(SelfSignedCertificate.create("argosy", Instant.now(), new SecureRandom()));
+            return ClientListenerFactory.builder(
+                            new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), tls, limits)
+                    .addService(new ClientGrpcServiceFactory(
+                                    headers -> HeaderAuthResult.OPEN,
                                     () -> Namespaces.NONE,
                                     InstantSource.system(),
                                     System::nanoTime)
-                            .official(calls::add, this::stream))
+                            .messagingService(calls::add, this::stream))
                     .build()
                     .start();
         } catch (IOException | GeneralSecurityException e) {
@@ -119,7 +121,7 @@ final class LimitsOfClientsTest {
     /** Of a stream gRPC itself collects the messages. */
     @Test
     void largeMessagesOfStreamsWaitForMemoryAsWell() throws Exception {
-        limits.requests().takeAnyway(BUDGET_BYTES * 3 / 4);
+        limits.requests().forceTake(BUDGET_BYTES * 3 / 4);
         ManagedChannel channel = channel();
         ClientCall<TelemetryCommand, TelemetryCommand> stream = openStream(channel, new Metadata());
         stream.sendMessage(command(10));
@@ -130,7 +132,7 @@ final class LimitsOfClientsTest {
         answerNext(send(channel, 10, 60));
         assertThat(streamed).isEmpty();
 
-        limits.requests().giveBack(BUDGET_BYTES * 3 / 4);
+        limits.requests().release(BUDGET_BYTES * 3 / 4);
 
         assertThat(streamed.poll(60, TimeUnit.SECONDS)).isGreaterThan(BODY_BYTES);
         assertThat(streamed.poll(60, TimeUnit.SECONDS)).isLessThan(100);
@@ -139,7 +141,7 @@ final class LimitsOfClientsTest {
 
     @Test
     void unfinishedMessageOfAStreamCountsUntilItsClientLeaves() throws Exception {
-        limits.requests().takeAnyway(BUDGET_BYTES * 3 / 4);
+        limits.requests().forceTake(BUDGET_BYTES * 3 / 4);
         ManagedChannel channel = channel();
         ClientCall<TelemetryCommand, TelemetryCommand> stream = openStream(channel, new Metadata());
         // Calls that wait for their connection start in any order.
@@ -150,7 +152,7 @@ final class LimitsOfClientsTest {
 
         stream.cancel("leaves", null);
         assertThat(streamed.poll(60, TimeUnit.SECONDS)).isEqualTo(-1);
-        limits.requests().giveBack(BUDGET_BYTES * 3 / 4);
+        limits.requests().release(BUDGET_BYTES * 3 / 4);
 
         await().until(() -> limits.requests().taken() == 0);
     }
@@ -188,7 +190,7 @@ final class LimitsOfClientsTest {
             assertThat(call).isNotNull();
             assertThat(call.request().size()).isGreaterThan(BODY_BYTES);
             assertThat(limits.requests().taken()).isBetween((long) BODY_BYTES, (long) BUDGET_BYTES);
-            call.refuse(Code.OK, "stored");
+            call.reject(Code.OK, "stored");
         }
         for (Future<SendMessageResponse> answer : answers) {
             assertThat(answer.get(60, TimeUnit.SECONDS).getStatus().getCode()).isEqualTo(Code.OK);
@@ -198,7 +200,7 @@ final class LimitsOfClientsTest {
 
     @Test
     void largeRequestThatFindsNoMemoryIsRefusedBeforeItsClientGivesUpAndSmallOnesPass() throws Exception {
-        limits.requests().takeAnyway(BUDGET_BYTES * 3 / 4);
+        limits.requests().forceTake(BUDGET_BYTES * 3 / 4);
 
         Future<SendMessageResponse> large = send(channel(), BODY_BYTES, 8);
         Future<SendMessageResponse> small = send(channel(), 1000, 60);
@@ -210,9 +212,9 @@ final class LimitsOfClientsTest {
 
     @Test
     void requestBeyondTheLimitIsRefusedAtItsFirstBytes() throws Exception {
-        limits.requests().takeAnyway(BUDGET_BYTES);
+        limits.requests().forceTake(BUDGET_BYTES);
 
-        assertThat(send(channel(), ClientPort.REQUEST_BYTES_MAX, 60)
+        assertThat(send(channel(), ClientListenerFactory.REQUEST_BYTES_MAX, 60)
                         .get(60, TimeUnit.SECONDS)
                         .getStatus()
                         .getCode())
@@ -221,7 +223,7 @@ final class LimitsOfClientsTest {
 
     @Test
     void clientThatLeavesInTheMiddleOfARequestLeavesNothingBehind() throws Exception {
-        limits.requests().takeAnyway(BUDGET_BYTES * 3 / 4);
+        limits.requests().forceTake(BUDGET_BYTES * 3 / 4);
         ManagedChannel channel = channel();
         Future<SendMessageResponse> leaving = send(channel, BODY_BYTES, 60);
         Future<SendMessageResponse> staying = send(channel, BODY_BYTES, 60);
@@ -230,7 +232,7 @@ final class LimitsOfClientsTest {
         leaving.cancel(true);
         answerNext(send(channel, 10, 60));
 
-        limits.requests().giveBack(BUDGET_BYTES * 3 / 4);
+        limits.requests().release(BUDGET_BYTES * 3 / 4);
 
         answerNext(staying);
         assertThat(calls).isEmpty();
@@ -240,7 +242,7 @@ final class LimitsOfClientsTest {
     private void answerNext(Future<SendMessageResponse> answer) throws Exception {
         IncomingCall call = calls.poll(60, TimeUnit.SECONDS);
         assertThat(call).isNotNull();
-        call.refuse(Code.OK, "stored");
+        call.reject(Code.OK, "stored");
         assertThat(answer.get(60, TimeUnit.SECONDS).getStatus().getCode()).isEqualTo(Code.OK);
     }
 
@@ -250,25 +252,25 @@ final class LimitsOfClientsTest {
         CompletableFuture<Void> read = new CompletableFuture<>();
         slow.answered.onRead(() -> read.complete(null));
 
-        assertThat(limits.answers().taken()).isGreaterThan(10L * BODY_BYTES);
+        assertThat(limits.responses().taken()).isGreaterThan(10L * BODY_BYTES);
         assertThat(limits.requests().taken()).isZero();
         assertThat(read).isNotDone();
         slow.call.request(10);
         read.get(60, TimeUnit.SECONDS);
         assertThat(slow.end.get(60, TimeUnit.SECONDS).getCode()).isEqualTo(Status.Code.OK);
-        assertThat(limits.answers().taken()).isZero();
+        assertThat(limits.responses().taken()).isZero();
     }
 
     @Test
     void callThatIsBrokenOffTakesUpNothing() throws Exception {
         SlowClient slow = new SlowClient();
 
-        slow.answered.breakOff();
+        slow.answered.resetStream();
 
-        await().until(() -> limits.answers().taken() == 0);
+        await().until(() -> limits.responses().taken() == 0);
         slow.call.request(10);
         assertThat(slow.end.get(60, TimeUnit.SECONDS).getCode()).isEqualTo(Status.Code.CANCELLED);
-        slow.answered.breakOff();
+        slow.answered.resetStream();
         answerNext(send(slow.channel, 10, 60));
     }
 

@@ -10,11 +10,11 @@ import io.argosy.proto.v2.MessagingServiceGrpc;
 import io.argosy.proto.v2.SendMessageRequest;
 import io.argosy.server.listener.ClientConnection;
 import io.argosy.server.listener.ClientLimits;
-import io.argosy.server.listener.ClientPort;
-import io.argosy.server.listener.ServerTls;
-import io.argosy.server.listener.UnreadResponses;
+import io.argosy.server.listener.ClientListenerFactory;
+import io.argosy.server.listener.ClientPortTls;
+import io.argosy.server.listener.UnreadResponseCounter;
 import io.argosy.wire.StalledStreams;
-import io.argosy.wire.access.Identity;
+import io.argosy.wire.access.AuthenticationResult;
 import io.argosy.wire.name.Namespaces;
 import io.argosy.wire.protocol.ClientHeaders;
 import io.argosy.wire.protocol.Statuses;
@@ -55,11 +55,11 @@ final class StalledRequestsTest {
 
     @BeforeEach
     void start() throws Exception {
-        ServerTls tls = ServerTls.of(SelfSignedCertificate.create("argosy", Instant.now(), new SecureRandom()));
-        ClientPlane plane = new ClientPlane(
+        ClientPortTls tls = ClientPortTls.of(SelfSignedCertificate.create("argosy", Instant.now(), new SecureRandom()));
+        ClientGrpcServiceFactory plane = new ClientGrpcServiceFactory(
                 StalledRequestsTest::admit, () -> Namespaces.NONE, InstantSource.system(), System::nanoTime);
-        server = ClientPort.builder(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), tls, limits)
-                .addService(plane.official(call -> call.answer(Statuses.OK), (call, headers) -> {
+        server = ClientListenerFactory.builder(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), tls, limits)
+                .addService(plane.messagingService(call -> call.respond(Statuses.OK), (call, headers) -> {
                     ClientConnection.of(call).expectPromptMessages();
                     call.request(1);
                     return new ServerCall.Listener<>() {};
@@ -79,12 +79,14 @@ final class StalledRequestsTest {
     }
 
     /** The client id says how the caller is admitted. */
-    private static Admission admit(ClientHeaders headers) {
+    private static HeaderAuthResult admit(ClientHeaders headers) {
         return switch (headers.clientId()) {
-            case "open" -> Admission.OPEN;
-            case "unverified" -> Admission.UNVERIFIED;
-            case "keyless" -> new Admission(Identity.NONE, true, Optional.of(Statuses.of(Code.UNAUTHORIZED, "no key")));
-            default -> new Admission(new Identity(headers.clientId(), ""), false, Optional.empty());
+            case "open" -> HeaderAuthResult.OPEN;
+            case "unverified" -> HeaderAuthResult.UNVERIFIED;
+            case "keyless" ->
+                new HeaderAuthResult(
+                        AuthenticationResult.NONE, true, Optional.of(Statuses.of(Code.UNAUTHORIZED, "no key")));
+            default -> new HeaderAuthResult(new AuthenticationResult(headers.clientId(), ""), false, Optional.empty());
         };
     }
 
@@ -125,10 +127,10 @@ final class StalledRequestsTest {
             await().atMost(PATIENCE).until(() -> stalled.ended() > STREAMS / 2);
 
             assertThat(send("shop", 1)).isEqualTo(Code.OK);
-            assertThat(send("shop", ClientPort.BODY_BYTES_MAX)).isEqualTo(Code.OK);
+            assertThat(send("shop", ClientListenerFactory.BODY_BYTES_MAX)).isEqualTo(Code.OK);
             assertThat(send("unverified", 1)).isEqualTo(Code.OK);
             assertThat(limits.requests().taken())
-                    .isLessThanOrEqualTo(BUDGET_BYTES * 9L / 16 + ClientPort.REQUEST_BYTES_MAX);
+                    .isLessThanOrEqualTo(BUDGET_BYTES * 9L / 16 + ClientListenerFactory.REQUEST_BYTES_MAX);
         }
         await().atMost(PATIENCE).until(() -> limits.requests().taken() == 0);
     }
@@ -151,7 +153,7 @@ final class StalledRequestsTest {
 
     @Test
     void aCallerThatReadsNoResponsesCannotKeepEverMoreStreamsOpen() throws Exception {
-        int streamsMax = BUDGET_BYTES / UnreadResponses.STREAM_BYTES;
+        int streamsMax = BUDGET_BYTES / UnreadResponseCounter.STREAM_BYTES;
         try (StalledStreams stalled = new StalledStreams(server.getPort())) {
             for (int i = 0; i < streamsMax + STREAMS; i++) {
                 stalled.open(SEND, Map.of("x-mq-client-id", "tenant"), Integer.MAX_VALUE);

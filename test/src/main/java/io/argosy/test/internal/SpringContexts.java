@@ -19,11 +19,11 @@ public final class SpringContexts implements ContextCustomizerFactory {
     @Override
     public @Nullable ContextCustomizer createContextCustomizer(
             Class<?> testClass, List<ContextConfigurationAttributes> attributes) {
-        return TestContextAnnotationUtils.hasAnnotation(testClass, ArgosyTest.class) ? new WithCluster() : null;
+        return TestContextAnnotationUtils.hasAnnotation(testClass, ArgosyTest.class) ? new ClusterCacheKey() : null;
     }
 
     /** A marker that changes the context's cache key, which includes customizers but not system properties. */
-    private record WithCluster() implements ContextCustomizer {
+    private record ClusterCacheKey() implements ContextCustomizer {
         @Override
         public void customizeContext(ConfigurableApplicationContext context, MergedContextConfiguration merged) {}
     }

@@ -6,7 +6,7 @@ import io.argosy.proto.v1.Grant;
 import io.argosy.proto.v1.User;
 import io.argosy.wire.auth.ClusterSecret;
 import io.argosy.wire.protocol.ClientHeaders;
-import io.argosy.wire.text.SavedText;
+import io.argosy.wire.text.TextFileDecoder;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -22,17 +22,17 @@ public final class AccessTable {
 
     /** The table without users, which allows every request. */
     public static final AccessTable NONE =
-            new AccessTable(AccessMode.ACCESS_MODE_OFF, Map.of(), new Granted(), true, false, user -> {});
+            new AccessTable(AccessMode.ACCESS_MODE_OFF, Map.of(), new PermissionSet(), true, false, user -> {});
 
     /** The wildcard user name, whose grants apply to every user. */
     public static final String EVERYONE = "*";
 
     private final AccessMode mode;
     private final Map<String, Account> accounts;
-    private final Granted everyone;
-    private final boolean isOpen;
-    private final boolean signaturesEnd;
-    private final RecentCalls recentCalls = new RecentCalls();
+    private final PermissionSet everyone;
+    private final boolean canVerify;
+    private final boolean signaturesExpire;
+    private final SignatureCache recentCalls = new SignatureCache();
     private final Consumer<String> olderSecrets;
 
     private record Account(
@@ -41,14 +41,14 @@ public final class AccessTable {
             boolean remotingAdmin,
             List<byte[]> secrets,
             long certificatesSinceMillis,
-            Granted granted) {}
+            PermissionSet granted) {}
 
     /** The permissions granted to one user. Prefix permissions are rare, so they are searched linearly. */
-    private static final class Granted {
-        private final Set<Right> exact = new HashSet<>();
-        private final List<Right> prefixes = new ArrayList<>();
+    private static final class PermissionSet {
+        private final Set<AccessPermission> exact = new HashSet<>();
+        private final List<AccessPermission> prefixes = new ArrayList<>();
 
-        void add(Right right) {
+        void add(AccessPermission right) {
             if (right.prefix()) {
                 prefixes.add(right);
             } else {
@@ -56,14 +56,14 @@ public final class AccessTable {
             }
         }
 
-        Optional<Right> holding(Right wanted) {
+        Optional<AccessPermission> covering(AccessPermission wanted) {
             if (exact.contains(wanted)) {
                 return Optional.of(wanted);
             }
-            return wanted.larger()
+            return wanted.stronger()
                     .filter(exact::contains)
                     .or(() -> prefixes.stream()
-                            .filter(right -> right.holds(wanted))
+                            .filter(right -> right.implies(wanted))
                             .findFirst());
         }
     }
@@ -71,15 +71,15 @@ public final class AccessTable {
     private AccessTable(
             AccessMode mode,
             Map<String, Account> accounts,
-            Granted everyone,
-            boolean isOpen,
-            boolean signaturesEnd,
+            PermissionSet everyone,
+            boolean canVerify,
+            boolean signaturesExpire,
             Consumer<String> olderSecrets) {
         this.mode = mode;
         this.accounts = accounts;
         this.everyone = everyone;
-        this.isOpen = isOpen;
-        this.signaturesEnd = signaturesEnd;
+        this.canVerify = canVerify;
+        this.signaturesExpire = signaturesExpire;
         this.olderSecrets = olderSecrets;
     }
 
@@ -90,20 +90,20 @@ public final class AccessTable {
 
     /** @param olderSecrets called, on any thread, with each user that signs with the older of its two secrets */
     public static AccessTable of(ClusterSettings settings, ClusterSecret secret, Consumer<String> olderSecrets) {
-        return of(settings, SecretKeeper.of(settings, secret), olderSecrets);
+        return of(settings, UserSecretCipher.of(settings, secret), olderSecrets);
     }
 
     /** Returns a table that can check permissions but cannot verify signatures. */
-    public static AccessTable ofRights(ClusterSettings settings) {
+    public static AccessTable ofPermissions(ClusterSettings settings) {
         return of(settings, Optional.empty(), user -> {});
     }
 
     private static AccessTable of(
-            ClusterSettings settings, Optional<SecretKeeper> keeper, Consumer<String> olderSecrets) {
+            ClusterSettings settings, Optional<UserSecretCipher> keeper, Consumer<String> olderSecrets) {
         Map<String, Account> accounts = new HashMap<>();
         for (User user : settings.getUsersList()) {
             List<byte[]> secrets = keeper.stream()
-                    .flatMap(open -> user.getSecretsList().stream().flatMap(locked -> open.open(locked).stream()))
+                    .flatMap(open -> user.getSecretsList().stream().flatMap(locked -> open.decrypt(locked).stream()))
                     .toList();
             accounts.put(
                     user.getName(),
@@ -113,11 +113,11 @@ public final class AccessTable {
                             !user.getRemotingAdminDisabled(),
                             secrets,
                             user.getCertificatesSinceMillis(),
-                            new Granted()));
+                            new PermissionSet()));
         }
-        Granted everyone = new Granted();
+        PermissionSet everyone = new PermissionSet();
         for (Grant grant : settings.getGrantsList()) {
-            Optional<Granted> holder = grant.getUser().equals(EVERYONE)
+            Optional<PermissionSet> holder = grant.getUser().equals(EVERYONE)
                     ? Optional.of(everyone)
                     : Optional.ofNullable(accounts.get(grant.getUser())).map(Account::granted);
             right(grant).ifPresent(right -> holder.ifPresent(granted -> granted.add(right)));
@@ -134,9 +134,10 @@ public final class AccessTable {
     }
 
     /** Parses a grant. Returns empty for a grant that only a newer version understands. */
-    private static Optional<Right> right(Grant grant) {
+    private static Optional<AccessPermission> right(Grant grant) {
         try {
-            return Right.Action.of(grant.getAction()).map(action -> Right.parse(action, grant.getResource()));
+            return AccessPermission.Action.of(grant.getAction())
+                    .map(action -> AccessPermission.parse(action, grant.getResource()));
         } catch (IllegalArgumentException e) {
             return Optional.empty();
         }
@@ -156,13 +157,13 @@ public final class AccessTable {
      * Returns whether signatures expire. Expiry must be enabled explicitly, so that existing clusters have time to
      * adapt their clients.
      */
-    public boolean signaturesEnd() {
-        return signaturesEnd;
+    public boolean signaturesExpire() {
+        return signaturesExpire;
     }
 
     /** Returns whether the users' secrets could be decrypted. */
-    public boolean isOpen() {
-        return isOpen;
+    public boolean canVerify() {
+        return canVerify;
     }
 
     /**
@@ -171,23 +172,23 @@ public final class AccessTable {
      * @param authorization the client's authorization header, or empty if it sent none
      * @param signed the value of the signed date header
      */
-    public Identity identify(String authorization, String signed) {
+    public AuthenticationResult identify(String authorization, String signed) {
         if (authorization.isEmpty() || accounts.isEmpty()) {
-            return Identity.NONE;
+            return AuthenticationResult.NONE;
         }
         return recentCalls.identify(authorization, signed, () -> check(authorization, signed));
     }
 
-    private Identity check(String authorization, String signed) {
-        Optional<Signature> signature = Signature.parse(authorization);
+    private AuthenticationResult check(String authorization, String signed) {
+        Optional<RequestSignature> signature = RequestSignature.parse(authorization);
         if (signature.isEmpty()) {
-            return Identity.NONE;
+            return AuthenticationResult.NONE;
         }
-        if (SignedDate.isUnreadable(signed)) {
-            return Identity.invalid(SignedDate.UNREADABLE);
+        if (SignatureDateValidator.isUnreadable(signed)) {
+            return AuthenticationResult.invalid(SignatureDateValidator.UNREADABLE);
         }
         String user = signature.get().accessKey();
-        return signedBy(user, secret -> signature.get().isBy(secret, signed));
+        return signedBy(user, secret -> signature.get().matches(secret, signed));
     }
 
     /**
@@ -195,46 +196,49 @@ public final class AccessTable {
      * text.
      */
     public static String accessKey(String authorization) {
-        return Signature.parse(authorization).map(Signature::accessKey).orElse("");
+        return RequestSignature.parse(authorization)
+                .map(RequestSignature::accessKey)
+                .orElse("");
     }
 
     /**
      * Identifies a client by the access key that signed the start of the call or, if it sent no key, by its TLS
      * certificate.
      */
-    public Identity identify(ClientHeaders client) {
-        return identify(client, signaturesEnd, false);
+    public AuthenticationResult identify(ClientHeaders client) {
+        return identify(client, signaturesExpire, false);
     }
 
     /** Identifies the caller of an admin request. The signature always expires, and its date must be in UTC. */
-    public Identity identifyOperator(ClientHeaders client) {
+    public AuthenticationResult identifyOperator(ClientHeaders client) {
         return identify(client, true, true);
     }
 
-    private Identity identify(ClientHeaders client, boolean dateCounts, boolean inUtc) {
-        Identity key = identify(client.authorization(), client.dateTime());
-        if (key.equals(Identity.NONE) && !client.certifiedUser().isEmpty()) {
+    private AuthenticationResult identify(ClientHeaders client, boolean dateCounts, boolean inUtc) {
+        AuthenticationResult key = identify(client.authorization(), client.dateTime());
+        if (key.equals(AuthenticationResult.NONE) && !client.certifiedUser().isEmpty()) {
             return certified(client.certifiedUser(), client.certifiedMillis());
         }
         return key.isKnown() && dateCounts
-                ? SignedDate.problem(client.dateTime(), client.beganMillis(), inUtc)
-                        .map(Identity::invalid)
+                ? SignatureDateValidator.problem(client.dateTime(), client.beganMillis(), inUtc)
+                        .map(AuthenticationResult::invalid)
                         .orElse(key)
                 : key;
     }
 
     /** Identifies the user named by a client certificate that was issued at the given time. */
-    public Identity certified(String user, long sinceMillis) {
+    public AuthenticationResult certified(String user, long sinceMillis) {
         Account account = accounts.get(user);
         if (account == null) {
-            return Identity.invalid("there is no user '" + user + "', which its certificate names");
+            return AuthenticationResult.invalid("there is no user '" + user + "', which its certificate names");
         }
         if (account.disabled) {
-            return Identity.invalid("user '" + user + "' is disabled");
+            return AuthenticationResult.invalid("user '" + user + "' is disabled");
         }
         return sinceMillis < account.certificatesSinceMillis
-                ? Identity.invalid("its certificate was revoked: it needs a newer one for user '" + user + "'")
-                : Identity.of(user);
+                ? AuthenticationResult.invalid(
+                        "its certificate was revoked: it needs a newer one for user '" + user + "'")
+                : AuthenticationResult.of(user);
     }
 
     /**
@@ -242,16 +246,18 @@ public final class AccessTable {
      *
      * @param signature the Base64-encoded HMAC-SHA1 of the signed bytes
      */
-    public Identity identify(String accessKey, byte[] signed, String signature) {
-        return signedBy(accessKey, secret -> Signature.isBy(secret, signed, signature));
+    public AuthenticationResult identify(String accessKey, byte[] signed, String signature) {
+        return signedBy(accessKey, secret -> RequestSignature.matches(secret, signed, signature));
     }
 
-    private Identity signedBy(String user, Predicate<byte[]> isBy) {
+    private AuthenticationResult signedBy(String user, Predicate<byte[]> isBy) {
         Account account = accounts.get(user);
         if (account == null || !hasSigned(user, account, isBy)) {
             return unknown(user);
         }
-        return account.disabled ? Identity.invalid("user '" + user + "' is disabled") : Identity.of(user);
+        return account.disabled
+                ? AuthenticationResult.invalid("user '" + user + "' is disabled")
+                : AuthenticationResult.of(user);
     }
 
     /**
@@ -263,7 +269,7 @@ public final class AccessTable {
             byte[] secret = account.secrets.get(i);
             // Older versions stored a file's byte order mark as part of the secret, and applications may sign with that
             // mark.
-            if (isBy.test(secret) || isBy.test(SavedText.otherwiseMarked(secret))) {
+            if (isBy.test(secret) || isBy.test(TextFileDecoder.toggleBom(secret))) {
                 if (i < account.secrets.size() - 1) {
                     olderSecrets.accept(user);
                 }
@@ -273,11 +279,12 @@ public final class AccessTable {
         return false;
     }
 
-    private Identity unknown(String user) {
-        return isOpen
-                ? Identity.unknownKey(user)
-                : Identity.invalid("the servers cannot read the users' secrets: the cluster secret was changed without"
-                        + " 'argosy cluster rekey'");
+    private AuthenticationResult unknown(String user) {
+        return canVerify
+                ? AuthenticationResult.unknownKey(user)
+                : AuthenticationResult.invalid(
+                        "the servers cannot read the users' secrets: the cluster secret was changed without"
+                                + " 'argosy cluster rekey'");
     }
 
     /** Returns whether the user exists and is not disabled. */
@@ -298,8 +305,8 @@ public final class AccessTable {
     }
 
     /** Returns whether an authenticated user has the permission. */
-    public boolean allows(String user, Right wanted) {
-        return why(user, wanted).isPresent();
+    public boolean allows(String user, AccessPermission wanted) {
+        return explainGrant(user, wanted).isPresent();
     }
 
     /**
@@ -307,7 +314,7 @@ public final class AccessTable {
      *
      * @param user a user name, or {@link #EVERYONE} to check only the wildcard grants
      */
-    public Optional<String> why(String user, Right wanted) {
+    public Optional<String> explainGrant(String user, AccessPermission wanted) {
         if (user.equals(EVERYONE)) {
             return ofEveryone(wanted);
         }
@@ -318,10 +325,10 @@ public final class AccessTable {
         if (account.superuser) {
             return Optional.of(user + " is a superuser");
         }
-        return account.granted.holding(wanted).map(right -> user + ' ' + right).or(() -> ofEveryone(wanted));
+        return account.granted.covering(wanted).map(right -> user + ' ' + right).or(() -> ofEveryone(wanted));
     }
 
-    private Optional<String> ofEveryone(Right wanted) {
-        return everyone.holding(wanted).map(right -> EVERYONE + " " + right);
+    private Optional<String> ofEveryone(AccessPermission wanted) {
+        return everyone.covering(wanted).map(right -> EVERYONE + " " + right);
     }
 }

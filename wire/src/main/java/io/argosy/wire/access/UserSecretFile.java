@@ -1,6 +1,6 @@
 package io.argosy.wire.access;
 
-import io.argosy.wire.text.SavedText;
+import io.argosy.wire.text.TextFileDecoder;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.regex.Matcher;
@@ -19,7 +19,7 @@ public final class UserSecretFile {
 
     /** Returns the secret without trailing whitespace, or an empty string if the file is empty. */
     public static String read(Path file) throws IOException {
-        String text = SavedText.read(file).stripTrailing();
+        String text = TextFileDecoder.read(file).stripTrailing();
         Matcher printed = PRINTED.matcher(text);
         if (!printed.find()) {
             return text;

@@ -1,7 +1,7 @@
 package io.argosy.wire.auth;
 
 import com.google.protobuf.ByteString;
-import io.argosy.wire.text.SavedText;
+import io.argosy.wire.text.TextFileDecoder;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileAlreadyExistsException;
@@ -41,7 +41,7 @@ public final class ClusterSecret {
     static final int SECRETS_MAX = 2;
 
     /** The separator line between two secrets. A single secret can span several lines. */
-    private static final String BETWEEN = "\\r?\\n---[ \\t]*\\r?\\n";
+    private static final String SEPARATOR = "\\r?\\n---[ \\t]*\\r?\\n";
 
     private static final String ALGORITHM = "HmacSHA256";
 
@@ -105,8 +105,8 @@ public final class ClusterSecret {
         String saved = Files.readString(file, StandardCharsets.ISO_8859_1);
         List<SecretKeySpec> asSaved = parse(file, saved);
         // A second secret that a shell appended to a UTF-16 file is not in UTF-16.
-        byte[] first = saved.split(BETWEEN, -1)[0].getBytes(StandardCharsets.ISO_8859_1);
-        byte[] plain = SavedText.plain(first);
+        byte[] first = saved.split(SEPARATOR, -1)[0].getBytes(StandardCharsets.ISO_8859_1);
+        byte[] plain = TextFileDecoder.toUtf8(first);
         if (plain.length == first.length || withoutSpaceAtEnd(plain).length < BYTES_MIN) {
             return asSaved;
         }
@@ -116,7 +116,7 @@ public final class ClusterSecret {
     }
 
     private static List<SecretKeySpec> parse(Path file, String content) {
-        String[] secrets = content.split(BETWEEN, -1);
+        String[] secrets = content.split(SEPARATOR, -1);
         if (secrets.length > SECRETS_MAX) {
             throw new IllegalArgumentException(file + " has " + secrets.length + " cluster secrets, at most "
                     + SECRETS_MAX + " can be in use: the old one, a line with ---, and the new one");
@@ -150,7 +150,7 @@ public final class ClusterSecret {
      * Reloads the file if it has changed, and keeps the previous secrets if the file is invalid. Call this about once a
      * second.
      */
-    public synchronized void look() {
+    public synchronized void reload() {
         if (file.isEmpty()) {
             return;
         }
@@ -178,7 +178,7 @@ public final class ClusterSecret {
     }
 
     /** Returns a snapshot that reloads do not change, for steps that must use the same secrets. */
-    ClusterSecret now() {
+    ClusterSecret snapshot() {
         return new ClusterSecret(Optional.empty(), keys);
     }
 

@@ -7,8 +7,8 @@ import io.argosy.proto.v1.AuthFinishRequest;
 import io.argosy.proto.v1.AuthFinishResponse;
 import io.argosy.proto.v1.PeerAuthGrpc;
 import io.argosy.wire.auth.ClusterSecret.ProofRole;
-import io.argosy.wire.auth.ConnectionSession.Challenge;
-import io.argosy.wire.auth.ConnectionSession.Proof;
+import io.argosy.wire.auth.PeerAuthSession.Challenge;
+import io.argosy.wire.auth.PeerAuthSession.Proof;
 import io.argosy.wire.tls.PeerTls;
 import io.grpc.Attributes;
 import io.grpc.Context;
@@ -52,15 +52,15 @@ public final class PeerAuthenticator {
     static final int NONCE_BYTES = 32;
     static final int PRINCIPAL_CHARS_MAX = 256;
 
-    private static final Attributes.Key<ConnectionSession> SESSION = Attributes.Key.create("argosy-auth-session");
-    private static final Context.Key<ConnectionSession> CALL_SESSION = Context.key("argosy-auth-session");
+    private static final Attributes.Key<PeerAuthSession> SESSION = Attributes.Key.create("argosy-auth-session");
+    private static final Context.Key<PeerAuthSession> CALL_SESSION = Context.key("argosy-auth-session");
 
     private final PeerCredentials credentials;
     private final ClusterSecret secret;
     private final PeerTls tls;
     private final SecureRandom random;
-    private final RefusalLog refusals;
-    private final Set<ConnectionSession> sessions = ConcurrentHashMap.newKeySet();
+    private final PeerRejectionLog refusals;
+    private final Set<PeerAuthSession> sessions = ConcurrentHashMap.newKeySet();
 
     /** Creates an authenticator with a new self-signed certificate. */
     public PeerAuthenticator(ClusterSecret secret, SecureRandom random, LongSupplier nanoClock) {
@@ -76,27 +76,29 @@ public final class PeerAuthenticator {
         this.secret = credentials.secret();
         this.tls = credentials.tls();
         this.random = random;
-        this.refusals = new RefusalLog(nanoClock, credentials::tellRefusal);
-        secret.onChange(() -> sessions.forEach(session -> session.endUnless(this::counts)));
+        this.refusals = new PeerRejectionLog(nanoClock, credentials::reportRejection);
+        secret.onChange(() -> sessions.forEach(session -> session.closeUnless(this::isValid)));
     }
 
     /** Enables TLS and authentication on the listener. Call this once, before the listener is built. */
     public void guard(NettyServerBuilder listener) {
-        tls.on(listener, refusals::refused);
-        listener.addTransportFilter(new SessionFilter()).intercept(new Gate()).addService(new Service());
+        tls.on(listener, refusals::rejected);
+        listener.addTransportFilter(new SessionFilter())
+                .intercept(new AuthInterceptor())
+                .addService(new AuthService());
     }
 
     /**
      * Sets the callback that receives the address and reason of each peer that any listener of this process rejects.
      * The callback runs on network threads.
      */
-    public void onRefusal(BiConsumer<String, String> listener) {
-        credentials.onRefusal(listener);
+    public void onRejection(BiConsumer<String, String> listener) {
+        credentials.onRejection(listener);
     }
 
     /** Logs at WARN, at most once a second, that an authenticated caller was rejected. */
-    public void logRefusal(@Nullable SocketAddress address, String reason) {
-        refusals.refused(address, reason);
+    public void logRejection(@Nullable SocketAddress address, String reason) {
+        refusals.rejected(address, reason);
     }
 
     static ByteString nonce(SecureRandom random) {
@@ -105,7 +107,7 @@ public final class PeerAuthenticator {
         return ByteString.copyFrom(bytes);
     }
 
-    private boolean counts(Proof given) {
+    private boolean isValid(Proof given) {
         Challenge begun = given.challenge();
         return secret.proofs(ProofRole.CLIENT, begun.clientNonce(), begun.serverNonce(), begun.principal()).stream()
                 .anyMatch(expected -> given.proofs().stream().anyMatch(proof -> ClusterSecret.same(expected, proof)));
@@ -115,8 +117,8 @@ public final class PeerAuthenticator {
     private final class SessionFilter extends ServerTransportFilter {
         @Override
         public Attributes transportReady(Attributes attributes) {
-            ConnectionSession session =
-                    new ConnectionSession(PeerTls.endOf(attributes), () -> PeerTls.proved(attributes));
+            PeerAuthSession session =
+                    new PeerAuthSession(PeerTls.closerOf(attributes), () -> PeerTls.authenticated(attributes));
             sessions.add(session);
             return attributes.toBuilder().set(SESSION, session).build();
         }
@@ -126,26 +128,26 @@ public final class PeerAuthenticator {
             if (attributes == null) {
                 return;
             }
-            ConnectionSession session = attributes.get(SESSION);
+            PeerAuthSession session = attributes.get(SESSION);
             if (session == null) {
                 return;
             }
             sessions.remove(session);
             if (session.gaveUp()) {
                 // A caller that detects a different secret on this server disconnects without finishing.
-                refusals.refused(
+                refusals.rejected(
                         attributes.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR),
                         "it disconnected while authenticating: it may have a different cluster secret");
             }
         }
     }
 
-    private final class Gate implements ServerInterceptor {
+    private final class AuthInterceptor implements ServerInterceptor {
         @Override
         public <Q, A> ServerCall.Listener<Q> interceptCall(
                 ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
             Attributes attributes = call.getAttributes();
-            ConnectionSession session = attributes.get(SESSION);
+            PeerAuthSession session = attributes.get(SESSION);
             if (session == null) {
                 throw new IllegalStateException("the listener lacks the session filter");
             }
@@ -168,7 +170,7 @@ public final class PeerAuthenticator {
         }
     }
 
-    private final class Service extends PeerAuthGrpc.PeerAuthImplBase {
+    private final class AuthService extends PeerAuthGrpc.PeerAuthImplBase {
         @Override
         public void begin(AuthBeginRequest request, StreamObserver<AuthBeginResponse> answer) {
             if (request.getClientNonce().size() != NONCE_BYTES
@@ -193,7 +195,7 @@ public final class PeerAuthenticator {
 
         @Override
         public void finish(AuthFinishRequest request, StreamObserver<AuthFinishResponse> answer) {
-            ConnectionSession session = CALL_SESSION.get();
+            PeerAuthSession session = CALL_SESSION.get();
             Optional<Challenge> challenge = session.takeChallenge();
             if (challenge.isEmpty()) {
                 answer.onError(Status.FAILED_PRECONDITION
@@ -205,15 +207,15 @@ public final class PeerAuthenticator {
             List<ByteString> proofs = new ArrayList<>(List.of(request.getClientProof()));
             proofs.addAll(request.getMoreClientProofsList());
             Proof proof = new Proof(begun, List.copyOf(proofs));
-            if (proofs.size() > ClusterSecret.SECRETS_MAX || !counts(proof)) {
-                refusals.refused(REMOTE_ADDRESS.get(), "wrong cluster secret, called itself " + printable(begun));
+            if (proofs.size() > ClusterSecret.SECRETS_MAX || !isValid(proof)) {
+                refusals.rejected(REMOTE_ADDRESS.get(), "wrong cluster secret, called itself " + printable(begun));
                 answer.onError(Status.UNAUTHENTICATED
                         .withDescription("wrong cluster secret")
                         .asRuntimeException());
                 return;
             }
             session.trust(proof);
-            session.known();
+            session.authenticated();
             answer.onNext(AuthFinishResponse.getDefaultInstance());
             answer.onCompleted();
         }

@@ -41,9 +41,9 @@ public final class PeerCredentials {
     }
 
     /** Reloads the secret and certificate files if they have changed. Call this about once a second. */
-    public void look() {
-        secret.look();
-        tls.look();
+    public void reload() {
+        secret.reload();
+        tls.reload();
     }
 
     /**
@@ -61,15 +61,15 @@ public final class PeerCredentials {
     }
 
     private static PeerCredentials with(ClusterSecret secret, PeerTls tls) {
-        secret.onChange(() -> tls.know(secret.derive(PURPOSE)));
+        secret.onChange(() -> tls.updateKeys(secret.derive(PURPOSE)));
         return new PeerCredentials(secret, tls);
     }
 
-    public void onRefusal(BiConsumer<String, String> listener) {
+    public void onRejection(BiConsumer<String, String> listener) {
         refusals = listener;
     }
 
-    void tellRefusal(String address, String reason) {
+    void reportRejection(String address, String reason) {
         refusals.accept(address, reason);
     }
 

@@ -7,8 +7,8 @@ import io.argosy.proto.v1.AuthFinishRequest;
 import io.argosy.proto.v1.AuthFinishResponse;
 import io.argosy.proto.v1.PeerAuthGrpc;
 import io.argosy.wire.auth.ClusterSecret.ProofRole;
-import io.argosy.wire.grpc.OneAnswer;
 import io.argosy.wire.grpc.PeerEndpoints;
+import io.argosy.wire.grpc.UnaryResponseFuture;
 import io.argosy.wire.tls.PeerTls;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
@@ -63,7 +63,7 @@ public final class PeerProver {
         this.principal = principal;
         this.random = random;
         this.timeout = timeout;
-        secret.onChange(this::proveAgain);
+        secret.onChange(this::reauthenticate);
     }
 
     /**
@@ -78,7 +78,7 @@ public final class PeerProver {
     }
 
     /** Authenticates the open connections with the new secret, before the servers remove the old secret. */
-    private void proveAgain() {
+    private void reauthenticate() {
         List<ManagedChannel> open = new ArrayList<>();
         synchronized (proofs) {
             proofs.keySet().forEach(channel -> {
@@ -118,7 +118,7 @@ public final class PeerProver {
                 .setClientNonce(clientNonce)
                 .setPrincipal(principal)
                 .build();
-        OneAnswer<AuthBeginResponse> begun = new OneAnswer<>();
+        UnaryResponseFuture<AuthBeginResponse> begun = new UnaryResponseFuture<>();
         ClientCalls.asyncUnaryCall(channel.newCall(PeerAuthGrpc.getBeginMethod(), options), begin, begun);
         return begun.future().thenCompose(answer -> finish(channel, options, clientNonce, answer));
     }
@@ -126,7 +126,7 @@ public final class PeerProver {
     private CompletableFuture<Void> finish(
             Channel channel, CallOptions options, ByteString clientNonce, AuthBeginResponse begun) {
         ByteString serverNonce = begun.getServerNonce();
-        ClusterSecret now = secret.now();
+        ClusterSecret now = secret.snapshot();
         List<ByteString> expected = now.proofs(ProofRole.SERVER, clientNonce, serverNonce, principal);
         List<ByteString> given = new ArrayList<>(List.of(begun.getServerProof()));
         given.addAll(begun.getMoreServerProofsList());
@@ -146,7 +146,7 @@ public final class PeerProver {
                 // Servers accept at most two proofs. The newest secret is the one that outlasts a rotation.
                 .addAllMoreClientProofs(proofs.subList(Math.max(0, proofs.size() - 1), proofs.size()))
                 .build();
-        OneAnswer<AuthFinishResponse> finished = new OneAnswer<>();
+        UnaryResponseFuture<AuthFinishResponse> finished = new UnaryResponseFuture<>();
         ClientCalls.asyncUnaryCall(channel.newCall(PeerAuthGrpc.getFinishMethod(), options), finish, finished);
         return finished.future().thenApply(answer -> null);
     }

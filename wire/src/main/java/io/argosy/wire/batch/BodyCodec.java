@@ -19,7 +19,7 @@ public enum BodyCodec {
         }
 
         @Override
-        Optional<byte[]> open(byte[] compressed, int openedBytes) {
+        Optional<byte[]> decompress(byte[] compressed, int openedBytes) {
             return compressed.length == openedBytes ? Optional.of(compressed) : Optional.empty();
         }
     },
@@ -33,7 +33,7 @@ public enum BodyCodec {
         }
 
         @Override
-        Optional<byte[]> open(byte[] compressed, int openedBytes) {
+        Optional<byte[]> decompress(byte[] compressed, int openedBytes) {
             byte[] opened = new byte[openedBytes];
             try {
                 int bytes = Lz4.FACTORY.safeDecompressor().decompress(compressed, opened);
@@ -55,7 +55,7 @@ public enum BodyCodec {
         }
 
         @Override
-        Optional<byte[]> open(byte[] compressed, int openedBytes) {
+        Optional<byte[]> decompress(byte[] compressed, int openedBytes) {
             try {
                 return Zstandard.open(compressed, openedBytes);
             } catch (LinkageError e) {
@@ -120,7 +120,7 @@ public enum BodyCodec {
      * @param openedBytes the expected decompressed size, which is never exceeded
      * @return the bytes, or empty if the block is corrupt or has another size
      */
-    abstract Optional<byte[]> open(byte[] compressed, int openedBytes);
+    abstract Optional<byte[]> decompress(byte[] compressed, int openedBytes);
 
     static Optional<BodyCodec> ofCode(byte code) {
         for (BodyCodec codec : values()) {

@@ -83,26 +83,26 @@ public final class CompactBatch {
     }
 
     /** The result of {@link #check}. */
-    public sealed interface Checked {
+    public sealed interface CheckResult {
 
         /**
          * A batch with a correct checksum and consistent lengths. The contents of attributes and compressed bodies have
          * not been validated.
          */
-        record Sound(CompactBatch batch, int shortestBodyBytes, int longestBodyBytes) implements Checked {}
+        record Valid(CompactBatch batch, int shortestBodyBytes, int longestBodyBytes) implements CheckResult {}
 
-        record Broken(String problem) implements Checked {}
+        record Invalid(String problem) implements CheckResult {}
     }
 
     /** Validates a batch from an untrusted caller. The bytes from position to limit are used without copying. */
-    public static Checked check(ByteBuffer bytes) {
+    public static CheckResult check(ByteBuffer bytes) {
         String problem = headerProblem(bytes);
         if (!problem.isEmpty()) {
-            return new Checked.Broken(problem);
+            return new CheckResult.Invalid(problem);
         }
         CompactBatch batch = new CompactBatch(bytes);
         if (batch.crc() != bytes.getInt(batch.start + CRC_AT)) {
-            return new Checked.Broken("the checksum of the batch is wrong");
+            return new CheckResult.Invalid("the checksum of the batch is wrong");
         }
         return batch.checkMeta();
     }
@@ -194,9 +194,9 @@ public final class CompactBatch {
      * Validates the meta section: every varint must end inside the section, and the lengths must add up to the sizes in
      * the header.
      */
-    private Checked checkMeta() {
-        if (waits() && !hasSoundTimes()) {
-            return new Checked.Broken(
+    private CheckResult checkMeta() {
+        if (isPending() && !hasValidTimes()) {
+            return new CheckResult.Invalid(
                     "the times in a batch are cut short, or more than " + DUE_WITHIN_MILLIS + " ms apart");
         }
         VarintReader meta = new VarintReader(bytes, start + HEADER_BYTES, timesPosition());
@@ -212,26 +212,26 @@ public final class CompactBatch {
             longest = Math.max(longest, length);
             sum += length;
         }
-        if (meta.broken() || meta.position() != lengthsEnd) {
-            return new Checked.Broken("the lengths in a batch do not fill their section");
+        if (meta.malformed() || meta.position() != lengthsEnd) {
+            return new CheckResult.Invalid("the lengths in a batch do not fill their section");
         }
         if ((uniform() ? sum * count() : sum) != bodiesBytes()) {
-            return new Checked.Broken("the lengths in a batch add up to " + (uniform() ? sum * count() : sum)
+            return new CheckResult.Invalid("the lengths in a batch add up to " + (uniform() ? sum * count() : sum)
                     + " instead of " + bodiesBytes());
         }
         if (hasAttributes()) {
-            for (int i = 0; i < count() && !meta.broken(); i++) {
+            for (int i = 0; i < count() && !meta.malformed(); i++) {
                 meta.skip(meta.next());
                 meta.skip(meta.next());
             }
         }
-        if (meta.broken() || meta.position() != timesPosition()) {
-            return new Checked.Broken("the attributes in a batch do not fill their section");
+        if (meta.malformed() || meta.position() != timesPosition()) {
+            return new CheckResult.Invalid("the attributes in a batch do not fill their section");
         }
-        return new Checked.Sound(this, shortest, longest);
+        return new CheckResult.Valid(this, shortest, longest);
     }
 
-    private boolean hasSoundTimes() {
+    private boolean hasValidTimes() {
         if (bodiesPosition() - metaPosition() < Long.BYTES || timesPosition() < metaPosition()) {
             return false;
         }
@@ -303,7 +303,7 @@ public final class CompactBatch {
     }
 
     /** Returns whether the batch holds pending messages, which are either all delayed messages or all half messages. */
-    public boolean waits() {
+    public boolean isPending() {
         return (bytes.get(start + FLAGS_AT) & FLAG_TIMES) != 0;
     }
 
@@ -319,7 +319,7 @@ public final class CompactBatch {
 
     /** Returns the position of the due times, or the end of the meta section if the batch has none. */
     private int timesPosition() {
-        return waits()
+        return isPending()
                 ? bodiesPosition() - Long.BYTES - (firstDueMillis() == HALF ? 0 : count() * Character.BYTES)
                 : bodiesPosition();
     }
@@ -367,7 +367,7 @@ public final class CompactBatch {
         return end - start;
     }
 
-    /** Returns the encoded batch. The attribute positions of a {@link CompactCursor} refer to this buffer. */
+    /** Returns the encoded batch. The attribute positions of a {@link CompactBatchCursor} refer to this buffer. */
     public ByteBuffer bytes() {
         return bytes.duplicate();
     }
@@ -405,12 +405,12 @@ public final class CompactBatch {
         }
         byte[] compressed = new byte[stored.remaining()];
         stored.get(compressed);
-        return codec().open(compressed, bodiesBytes()).map(ByteBuffer::wrap);
+        return codec().decompress(compressed, bodiesBytes()).map(ByteBuffer::wrap);
     }
 
     /** Returns a cursor positioned before the first message. */
-    public CompactCursor cursor() {
-        return new CompactCursor(this);
+    public CompactBatchCursor cursor() {
+        return new CompactBatchCursor(this);
     }
 
     /** Writes the ID of a message as {@link MessageIds#LENGTH} ASCII characters. */

@@ -34,13 +34,13 @@ public final class CompactBatchBuilder {
     private boolean differ;
 
     /** The body lengths as varints, recorded only once they differ. */
-    private final Bytes lengths = new Bytes();
+    private final ProtoBuffer lengths = new ProtoBuffer();
 
-    private final Bytes attributes = new Bytes();
+    private final ProtoBuffer attributes = new ProtoBuffer();
     private boolean hasAttributes;
     private boolean hasGroups;
 
-    private final DueTimes times = new DueTimes();
+    private final BatchDueTimeEncoder times = new BatchDueTimeEncoder();
 
     /**
      * @param bodies the buffer for the bodies, which is replaced by a larger array when it is full
@@ -54,7 +54,7 @@ public final class CompactBatchBuilder {
     /** Adds a message that has only a body. */
     public void add(ByteBuffer body) {
         int length = body.remaining();
-        body.get(body.position(), roomFor(length), bodiesBytes, length);
+        body.get(body.position(), ensureSpace(length), bodiesBytes, length);
         added(length);
         if (hasAttributes) {
             attributes.varint(0);
@@ -86,17 +86,17 @@ public final class CompactBatchBuilder {
             }
         }
         int length = body.remaining();
-        body.get(body.position(), roomFor(length), bodiesBytes, length);
+        body.get(body.position(), ensureSpace(length), bodiesBytes, length);
         added(length);
-        Bytes pairs = new Bytes();
+        ProtoBuffer pairs = new ProtoBuffer();
         for (Map.Entry<String, String> property : properties.entrySet()) {
-            Bytes pair = new Bytes();
+            ProtoBuffer pair = new ProtoBuffer();
             pair.text(PAIR_KEY, property.getKey());
             pair.text(PAIR_VALUE, property.getValue());
             pairs.field(MESSAGE_USER_PROPERTIES, pair);
         }
         attributes.section(pairs);
-        Bytes system = new Bytes();
+        ProtoBuffer system = new ProtoBuffer();
         if (tag.isPresent()) {
             system.text(SYSTEM_TAG, tag.get());
         }
@@ -114,8 +114,8 @@ public final class CompactBatchBuilder {
      * Returns whether a message with this due time can be added. A batch holds only half messages, or only messages due
      * within one second of each other.
      */
-    public boolean takesDue(long millis) {
-        return times.takes(millis);
+    public boolean acceptsDue(long millis) {
+        return times.accepts(millis);
     }
 
     /**
@@ -127,7 +127,7 @@ public final class CompactBatchBuilder {
         times.add(millis);
     }
 
-    public boolean waits() {
+    public boolean isPending() {
         return times.count() > 0;
     }
 
@@ -136,7 +136,7 @@ public final class CompactBatchBuilder {
         return times.get(ordinal);
     }
 
-    private byte[] roomFor(int length) {
+    private byte[] ensureSpace(int length) {
         if (count == CompactBatch.COUNT_MAX || length > CompactBatch.BODIES_BYTES_MAX - bodiesBytes) {
             throw new IllegalStateException("no room for " + length + " bytes in a batch of " + count + " messages");
         }
@@ -189,10 +189,11 @@ public final class CompactBatchBuilder {
      * @param idSeconds the time part of the message IDs; see {@link MessageIds#seconds}
      * @param idCounter the counter in the first message's ID, which increases by one for each message
      */
-    public record Labels(int queueId, long producer, long sequence, long bornMillis, int idSeconds, int idCounter) {}
+    public record HeaderFields(
+            int queueId, long producer, long sequence, long bornMillis, int idSeconds, int idCounter) {}
 
     /** Encodes the batch without compression. No message may be added afterward. */
-    public Sealed seal(Labels labels) {
+    public SealedBatch seal(HeaderFields labels) {
         return seal(labels, BodyCodec.NONE);
     }
 
@@ -201,11 +202,11 @@ public final class CompactBatchBuilder {
      * because they are read individually. No message may be added afterward, but the batch can be sealed again with
      * other header fields.
      */
-    public Sealed seal(Labels labels, BodyCodec wanted) {
+    public SealedBatch seal(HeaderFields labels, BodyCodec wanted) {
         if (count == 0) {
             throw new IllegalStateException("an empty batch");
         }
-        boolean waits = waits();
+        boolean waits = isPending();
         if (waits && times.count() != count) {
             throw new IllegalStateException(times.count() + " times for " + count + " messages");
         }
@@ -223,13 +224,13 @@ public final class CompactBatchBuilder {
         if (!differ && lengths.size == 0) {
             lengths.varint(uniformLength);
         }
-        int metaBytes = Bytes.varintBytes(bornHost.length)
+        int metaBytes = ProtoBuffer.varintBytes(bornHost.length)
                 + bornHost.length
-                + Bytes.varintBytes(lengths.size)
+                + ProtoBuffer.varintBytes(lengths.size)
                 + lengths.size
                 + attributes.size
                 + times.sizeBytes();
-        Bytes head = new Bytes(CompactBatch.HEADER_BYTES + metaBytes);
+        ProtoBuffer head = new ProtoBuffer(CompactBatch.HEADER_BYTES + metaBytes);
         head.size = CompactBatch.HEADER_BYTES;
         head.varint(bornHost.length);
         head.raw(bornHost, bornHost.length);
@@ -260,7 +261,7 @@ public final class CompactBatchBuilder {
         crc.update(head.bytes, CompactBatch.HEADER_BYTES, metaBytes);
         crc.update(stored, 0, storedBytes);
         header.putInt(CompactBatch.CRC_AT, (int) crc.getValue());
-        return new Sealed(head.bytes, stored, storedBytes);
+        return new SealedBatch(head.bytes, stored, storedBytes);
     }
 
     /**
@@ -270,7 +271,7 @@ public final class CompactBatchBuilder {
      * @param bodies an array that starts with the possibly compressed bodies
      */
     @SuppressWarnings("ArrayRecordComponent") // The arrays are not copied, and instances are never compared.
-    public record Sealed(byte[] head, byte[] bodies, int bodiesBytes) {
+    public record SealedBatch(byte[] head, byte[] bodies, int bodiesBytes) {
 
         public int sizeBytes() {
             return head.length + bodiesBytes;
@@ -286,16 +287,16 @@ public final class CompactBatchBuilder {
     }
 
     /** A growable byte array that writes varints and strings in protobuf encoding. */
-    private static final class Bytes {
+    private static final class ProtoBuffer {
 
         private byte[] bytes;
         private int size;
 
-        Bytes() {
+        ProtoBuffer() {
             this.bytes = NOTHING;
         }
 
-        Bytes(int capacity) {
+        ProtoBuffer(int capacity) {
             this.bytes = new byte[capacity];
         }
 
@@ -316,12 +317,12 @@ public final class CompactBatchBuilder {
             raw(utf8, utf8.length);
         }
 
-        void field(int field, Bytes content) {
+        void field(int field, ProtoBuffer content) {
             varint(field << 3 | 2);
             section(content);
         }
 
-        void section(Bytes content) {
+        void section(ProtoBuffer content) {
             varint(content.size);
             raw(content.bytes, content.size);
         }

@@ -3,7 +3,7 @@ package io.argosy.wire.batch;
 import java.nio.ByteBuffer;
 
 /**
- * Reads varint lengths from a byte range. After the first error, {@link #broken} stays true, and the values read are
+ * Reads varint lengths from a byte range. After the first error, {@link #malformed} stays true, and the values read are
  * meaningless.
  */
 final class VarintReader {
@@ -13,7 +13,7 @@ final class VarintReader {
     private final ByteBuffer in;
     private final int end;
     private int at;
-    private boolean broken;
+    private boolean malformed;
 
     VarintReader(ByteBuffer in, int position, int end) {
         this.in = in;
@@ -23,7 +23,7 @@ final class VarintReader {
 
     VarintReader copy() {
         VarintReader copy = new VarintReader(in, at, end);
-        copy.broken = broken;
+        copy.malformed = malformed;
         return copy;
     }
 
@@ -40,21 +40,21 @@ final class VarintReader {
                 return value;
             }
         }
-        broken = true;
+        malformed = true;
         return 0;
     }
 
     void skip(int lengthBytes) {
         section(lengthBytes);
-        if (!broken) {
+        if (!malformed) {
             at += lengthBytes;
         }
     }
 
     /** Returns the end of a section of the given length that starts at the current position. */
     int section(int lengthBytes) {
-        if (broken || lengthBytes > end - at) {
-            broken = true;
+        if (malformed || lengthBytes > end - at) {
+            malformed = true;
             return at;
         }
         return at + lengthBytes;
@@ -64,7 +64,7 @@ final class VarintReader {
         return at;
     }
 
-    boolean broken() {
-        return broken;
+    boolean malformed() {
+        return malformed;
     }
 }

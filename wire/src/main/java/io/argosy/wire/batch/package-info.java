@@ -40,7 +40,7 @@
  *                  time (2), below 1000. Then the earliest due time (8) in epoch milliseconds, or 0 for half messages
  * </pre>
  *
- * <p>Each message group must map to the queue of its batch; see {@link io.argosy.wire.batch.GroupQueues}.
+ * <p>Each message group must map to the queue of its batch; see {@link io.argosy.wire.batch.MessageGroupPartitioner}.
  */
 @NullMarked
 package io.argosy.wire.batch;

@@ -54,7 +54,7 @@ public final class PeerEndpoints {
      * Starts each call in gRPC's root context. Otherwise, a call made while serving a request would be canceled when
      * that request ends.
      */
-    private static final class OwnContext implements ClientInterceptor {
+    private static final class RootContextInterceptor implements ClientInterceptor {
         @Override
         public <Q, A> ClientCall<Q, A> interceptCall(MethodDescriptor<Q, A> method, CallOptions options, Channel next) {
             // Both newCall and start capture the current context.
@@ -84,12 +84,12 @@ public final class PeerEndpoints {
      */
     public static NettyChannelBuilder channel(InetSocketAddress peer, int inboundBytesMax) {
         NettyChannelBuilder builder = peer.isUnresolved()
-                ? HostChannels.to(peer.getHostString(), peer.getPort())
+                ? HostChannelFactory.to(peer.getHostString(), peer.getPort())
                 : NettyChannelBuilder.forAddress(peer);
         return NetworkBuffers.configure(builder)
                 .usePlaintext()
                 .directExecutor()
-                .intercept(new OwnContext())
+                .intercept(new RootContextInterceptor())
                 .initialFlowControlWindow(FLOW_CONTROL_WINDOW_BYTES)
                 .maxInboundMessageSize(inboundBytesMax)
                 .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)

@@ -15,7 +15,7 @@ public final class Namespaces {
     /** The empty set, with which all clients share the same names. */
     public static final Namespaces NONE = new Namespaces(Set.of());
 
-    private static final char END = '%';
+    private static final char SEPARATOR = '%';
 
     /**
      * The pattern of valid namespace names. A namespace and a topic together must fit in
@@ -23,10 +23,10 @@ public final class Namespaces {
      */
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9_-]{1,100}");
 
-    private final Set<String> apart;
+    private final Set<String> isolated;
 
-    private Namespaces(Set<String> apart) {
-        this.apart = apart;
+    private Namespaces(Set<String> isolated) {
+        this.isolated = isolated;
     }
 
     public static Namespaces of(Collection<String> apart) {
@@ -42,17 +42,17 @@ public final class Namespaces {
     }
 
     public boolean isEmpty() {
-        return apart.isEmpty();
+        return isolated.isEmpty();
     }
 
     /** Returns the namespace if it is isolated, and otherwise an empty string. */
-    public String apart(String namespace) {
-        return apart.contains(namespace) ? namespace : "";
+    public String isolated(String namespace) {
+        return isolated.contains(namespace) ? namespace : "";
     }
 
     /** Returns the full name of a topic or consumer group that a client in the namespace refers to. */
     public String full(String namespace, String name) {
-        return join(apart(namespace), name);
+        return join(isolated(namespace), name);
     }
 
     /**
@@ -65,7 +65,7 @@ public final class Namespaces {
         int at = begin(name);
         return apart.isEmpty() || name.length() == at || isWithin(apart, name, at)
                 ? name
-                : name.substring(0, at) + apart + END + name.substring(at);
+                : name.substring(0, at) + apart + SEPARATOR + name.substring(at);
     }
 
     /** Removes the namespace from a full name, which reverses {@link #join}. */
@@ -79,13 +79,13 @@ public final class Namespaces {
     /** Returns the isolated namespace that a full name belongs to, or an empty string. */
     public String of(String full) {
         int begin = begin(full);
-        String namespace = full.substring(begin, Math.max(begin, full.indexOf(END, begin)));
-        return apart(namespace);
+        String namespace = full.substring(begin, Math.max(begin, full.indexOf(SEPARATOR, begin)));
+        return isolated(namespace);
     }
 
     private static boolean isWithin(String apart, String name, int at) {
         int end = at + apart.length();
-        return name.length() > end && name.charAt(end) == END && name.startsWith(apart, at);
+        return name.length() > end && name.charAt(end) == SEPARATOR && name.startsWith(apart, at);
     }
 
     /** Returns the position of the namespace in a name, which is after any dead-letter or retry prefix. */

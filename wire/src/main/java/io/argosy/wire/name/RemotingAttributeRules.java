@@ -1,12 +1,12 @@
 package io.argosy.wire.name;
 
 import io.argosy.proto.v2.Code;
-import io.argosy.wire.name.AttributeRules.Broken;
+import io.argosy.wire.name.MessageAttributeRules.Violation;
 import java.util.Optional;
 
 /**
  * The rules for the tag, keys and properties of a message from a remoting producer. They are wider than {@link
- * AttributeRules}, because RocketMQ stores such messages and every kind of consumer can read them.
+ * MessageAttributeRules}, because RocketMQ stores such messages and every kind of consumer can read them.
  */
 public final class RemotingAttributeRules {
 
@@ -21,30 +21,30 @@ public final class RemotingAttributeRules {
 
     private RemotingAttributeRules() {}
 
-    public static Optional<Broken> tag(String tag) {
+    public static Optional<Violation> tag(String tag) {
         return characters(tag, Code.ILLEGAL_MESSAGE_TAG, "the tag");
     }
 
-    public static Optional<Broken> key(String key) {
+    public static Optional<Violation> key(String key) {
         return characters(key, Code.ILLEGAL_MESSAGE_KEY, "a message key");
     }
 
     /** @param bytes UTF-8 bytes of the properties, tag and keys */
-    public static Optional<Broken> size(String topic, long bytes) {
-        int max = ResourceNames.isRetries(topic) ? RETRY_BYTES_MAX : BYTES_MAX;
+    public static Optional<Violation> size(String topic, long bytes) {
+        int max = ResourceNames.isRetryTopic(topic) ? RETRY_BYTES_MAX : BYTES_MAX;
         return bytes > max
-                ? Optional.of(new Broken(
+                ? Optional.of(new Violation(
                         Code.MESSAGE_PROPERTIES_TOO_LARGE,
                         "properties, tag and keys have " + bytes + " bytes, at most " + max + " are allowed"))
                 : Optional.empty();
     }
 
-    private static Optional<Broken> characters(String text, Code code, String subject) {
+    private static Optional<Violation> characters(String text, Code code, String subject) {
         for (int i = 0; i < text.length(); i++) {
             char next = text.charAt(i);
             if (Character.isISOControl(next) && next != '\t' && next != '\n' && next != '\r') {
-                return Optional.of(
-                        new Broken(code, subject + " contains a control character other than a tab or a line break"));
+                return Optional.of(new Violation(
+                        code, subject + " contains a control character other than a tab or a line break"));
             }
         }
         return Optional.empty();

@@ -63,7 +63,7 @@ public final class ResourceNames {
      * for it. This includes dead-letter topics.
      */
     public static boolean creatable(String topic) {
-        return creatableBySend(topic) || isDeadLetters(topic);
+        return creatableBySend(topic) || isDlqTopic(topic);
     }
 
     /**
@@ -75,13 +75,13 @@ public final class ResourceNames {
     }
 
     /** Returns whether the name is that of a consumer group's dead-letter topic. */
-    public static boolean isDeadLetters(String topic) {
+    public static boolean isDlqTopic(String topic) {
         return topic.startsWith(DEAD_LETTER_PREFIX)
                 && groupProblem(topic.substring(DEAD_LETTER_PREFIX.length())).isEmpty();
     }
 
     /** Returns whether the name is that of a consumer group's retry topic, which remoting consumers use. */
-    public static boolean isRetries(String topic) {
+    public static boolean isRetryTopic(String topic) {
         return topic.startsWith(RETRY_PREFIX)
                 && groupProblem(topic.substring(RETRY_PREFIX.length())).isEmpty();
     }

@@ -18,9 +18,9 @@ import java.util.Optional;
  * @param certifiedUser the user named by the client's certificate, or empty if it presented none
  * @param certifiedMillis the issue time of that certificate
  * @param beganMillis the time at which the call or stream reached this server; 0 on ports without client authentication
- * @param passedOn whether another server of the cluster forwarded the call
+ * @param forwarded whether another server of the cluster forwarded the call
  * @param plaintext whether the client of a forwarded call connected without TLS
- * @param elsewhere whether the client, or a server that forwarded its call, is on another machine
+ * @param remote whether the client, or a server that forwarded its call, is on another machine
  */
 public record ClientHeaders(
         String clientId,
@@ -34,9 +34,9 @@ public record ClientHeaders(
         String certifiedUser,
         long certifiedMillis,
         long beganMillis,
-        boolean passedOn,
+        boolean forwarded,
         boolean plaintext,
-        boolean elsewhere) {
+        boolean remote) {
 
     /**
      * The maximum length of a client ID. Clients build it from a host name of up to 253 characters and a few numbers.
@@ -57,13 +57,14 @@ public record ClientHeaders(
     public static final Metadata.Key<String> CERTIFIED_USER = key("x-argosy-certified-user");
 
     /** The issue time of the client's certificate. Only the listener sets this header. */
-    public static final Metadata.Key<Long> CERTIFIED_MILLIS = Metadata.Key.of("x-argosy-certified-since", new Millis());
+    public static final Metadata.Key<Long> CERTIFIED_MILLIS =
+            Metadata.Key.of("x-argosy-certified-since", new MillisMarshaller());
 
     /** The time at which the call arrived. Only the listener sets this header. */
-    public static final Metadata.Key<Long> BEGAN_MILLIS = Metadata.Key.of("x-argosy-began", new Millis());
+    public static final Metadata.Key<Long> BEGAN_MILLIS = Metadata.Key.of("x-argosy-began", new MillisMarshaller());
 
     /** Encodes a timestamp header. A malformed value, which a client may have sent, is read as 0. */
-    private static final class Millis implements Metadata.AsciiMarshaller<Long> {
+    private static final class MillisMarshaller implements Metadata.AsciiMarshaller<Long> {
 
         private static final int DIGITS_MAX = 18;
 
@@ -84,19 +85,19 @@ public record ClientHeaders(
     }
 
     /** Marks a forwarded call. The listener removes this header from callers that it knows are not servers. */
-    public static final Metadata.Key<String> PASSED_ON = key("x-argosy-passed-on");
+    public static final Metadata.Key<String> FORWARDED = key("x-argosy-passed-on");
 
     /**
      * Marks a caller on another machine with "true"; the last value applies. The listener adds this header and never
      * removes it.
      */
-    public static final Metadata.Key<String> ELSEWHERE = key("x-argosy-elsewhere");
+    public static final Metadata.Key<String> REMOTE = key("x-argosy-elsewhere");
 
-    /** The value of {@link #PASSED_ON} for a client without TLS. Older servers never send this value. */
+    /** The value of {@link #FORWARDED} for a client without TLS. Older servers never send this value. */
     private static final String PLAINTEXT = "plaintext";
 
     /** The user agent of the original client of a forwarded call. */
-    private static final Metadata.Key<String> PASSED_USER_AGENT = key("x-argosy-user-agent");
+    private static final Metadata.Key<String> ORIGINAL_USER_AGENT = key("x-argosy-user-agent");
 
     public static ClientHeaders of(Metadata metadata) {
         return new ClientHeaders(
@@ -104,16 +105,16 @@ public record ClientHeaders(
                 text(metadata, LANGUAGE),
                 text(metadata, CLIENT_VERSION),
                 text(metadata, NAMESPACE),
-                text(metadata, metadata.containsKey(PASSED_USER_AGENT) ? PASSED_USER_AGENT : USER_AGENT),
+                text(metadata, metadata.containsKey(ORIGINAL_USER_AGENT) ? ORIGINAL_USER_AGENT : USER_AGENT),
                 text(metadata, REQUEST_ID),
                 text(metadata, AUTHORIZATION),
                 text(metadata, DATE_TIME),
                 text(metadata, CERTIFIED_USER),
                 millis(metadata, CERTIFIED_MILLIS),
                 millis(metadata, BEGAN_MILLIS),
-                metadata.containsKey(PASSED_ON),
-                text(metadata, PASSED_ON).equals(PLAINTEXT),
-                Boolean.parseBoolean(text(metadata, ELSEWHERE)));
+                metadata.containsKey(FORWARDED),
+                text(metadata, FORWARDED).equals(PLAINTEXT),
+                Boolean.parseBoolean(text(metadata, REMOTE)));
     }
 
     /**
@@ -137,9 +138,9 @@ public record ClientHeaders(
             metadata.put(CERTIFIED_MILLIS, certifiedMillis);
         }
         // gRPC overwrites the standard user-agent header.
-        metadata.put(PASSED_USER_AGENT, userAgent);
-        metadata.put(PASSED_ON, encrypted ? "true" : PLAINTEXT);
-        metadata.put(ELSEWHERE, Boolean.toString(elsewhere));
+        metadata.put(ORIGINAL_USER_AGENT, userAgent);
+        metadata.put(FORWARDED, encrypted ? "true" : PLAINTEXT);
+        metadata.put(REMOTE, Boolean.toString(remote));
         return metadata;
     }
 
@@ -166,7 +167,7 @@ public record ClientHeaders(
     }
 
     /** Returns whether this is a remoting client. Its requests do not pass through gRPC, so they have no user agent. */
-    public boolean classic() {
+    public boolean remoting() {
         return userAgent.isEmpty();
     }
 

@@ -16,9 +16,9 @@ import io.argosy.proto.v2.Status;
 import io.argosy.wire.name.Namespaces;
 import io.argosy.wire.name.ResourceNames;
 import io.argosy.wire.protocol.Statuses;
-import io.argosy.wire.route.RouteSource.Group;
-import io.argosy.wire.route.RouteSource.Place;
+import io.argosy.wire.route.RouteSource.BrokerGroup;
 import io.argosy.wire.route.RouteSource.Replica;
+import io.argosy.wire.route.RouteSource.TopicQueues;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -49,7 +49,7 @@ public final class RouteEncoder {
             List.of(MessageType.NORMAL, MessageType.FIFO, MessageType.DELAY, MessageType.TRANSACTION);
 
     /**
-     * The number of duplicate addresses that {@link #inAnotherWay} appends, which gives 64 distinct lists for two
+     * The number of duplicate addresses that {@link #withRestartSalt} appends, which gives 64 distinct lists for two
      * replicas and 729 for three.
      */
     private static final int REPEATED = 6;
@@ -76,19 +76,19 @@ public final class RouteEncoder {
      * @param topic the topic with its full name
      * @param namespace the client's isolated namespace, which is removed from the names in the response, or empty
      */
-    public QueryRouteResponse queryRoute(Resource topic, String namespace, Caller caller) {
-        List<Place> places = places(topic.getName(), caller);
+    public QueryRouteResponse queryRoute(Resource topic, String namespace, GrpcClientType caller) {
+        List<TopicQueues> places = places(topic.getName(), caller);
         if (places.isEmpty()) {
             return QueryRouteResponse.newBuilder()
                     .setStatus(topicNotFound(topic.getName()))
                     .build();
         }
-        Resource told = told(topic, namespace);
+        Resource told = withoutNamespace(topic, namespace);
         QueryRouteResponse.Builder response = QueryRouteResponse.newBuilder().setStatus(Statuses.OK);
         List<List<MessageQueue>> byGroup =
                 places.stream().map(place -> queues(told, place, caller)).toList();
         // Clients map message groups to queues by list position, and the Argosy client also maps keys that way.
-        if (caller == Caller.ARGOSY
+        if (caller == GrpcClientType.ARGOSY
                 || places.stream().anyMatch(place -> place.acceptTypes().contains(MessageType.FIFO))) {
             byGroup.forEach(response::addAllMessageQueues);
             return response.build();
@@ -105,7 +105,7 @@ public final class RouteEncoder {
         return response.build();
     }
 
-    private static List<MessageQueue> queues(Resource topic, Place place, Caller caller) {
+    private static List<MessageQueue> queues(Resource topic, TopicQueues place, GrpcClientType caller) {
         List<MessageQueue.Builder> brokers = brokers(place.group(), caller).stream()
                 .map(broker -> queue(topic, place, broker))
                 .toList();
@@ -126,17 +126,17 @@ public final class RouteEncoder {
      *
      * @param namespace the client's isolated namespace, as in {@link #queryRoute}
      */
-    public QueryAssignmentResponse queryAssignment(Resource topic, String namespace, Caller caller) {
-        List<Place> places = places(topic.getName(), caller);
+    public QueryAssignmentResponse queryAssignment(Resource topic, String namespace, GrpcClientType caller) {
+        List<TopicQueues> places = places(topic.getName(), caller);
         if (places.isEmpty()) {
             return QueryAssignmentResponse.newBuilder()
                     .setStatus(topicNotFound(topic.getName()))
                     .build();
         }
-        Resource told = told(topic, namespace);
+        Resource told = withoutNamespace(topic, namespace);
         QueryAssignmentResponse.Builder response =
                 QueryAssignmentResponse.newBuilder().setStatus(Statuses.OK);
-        for (Place place : places) {
+        for (TopicQueues place : places) {
             Broker broker = brokers(place.group(), caller).get(0);
             if (place.acceptTypes().equals(List.of(MessageType.FIFO))) {
                 for (int poll = 0; poll < FIFO_POLLS; poll++) {
@@ -151,7 +151,7 @@ public final class RouteEncoder {
         return response.build();
     }
 
-    private static Resource told(Resource topic, String namespace) {
+    private static Resource withoutNamespace(Resource topic, String namespace) {
         return namespace.isEmpty()
                 ? topic
                 : topic.toBuilder()
@@ -178,14 +178,14 @@ public final class RouteEncoder {
      * others remain. FIFO queues are never omitted: clients choose a queue by the queue count, and a message must not
      * overtake earlier messages in the unavailable group.
      */
-    public List<Place> places(String topic, Caller caller) {
-        List<Place> places = closedWhereLeaving(places(topic));
+    public List<TopicQueues> places(String topic, GrpcClientType caller) {
+        List<TopicQueues> places = closeDraining(places(topic));
         if (places.size() <= 1 || !caller.needsAllGroups()) {
             return places;
         }
-        List<Place> answering = places.stream()
+        List<TopicQueues> answering = places.stream()
                 .filter(place -> place.acceptTypes().contains(MessageType.FIFO)
-                        || place.group().answers())
+                        || place.group().available())
                 .toList();
         return answering.isEmpty() ? places : answering;
     }
@@ -194,17 +194,17 @@ public final class RouteEncoder {
      * Removes write permission from the queues of a broker group that is being drained, if another group can take its
      * messages.
      */
-    private static List<Place> closedWhereLeaving(List<Place> places) {
-        if (places.size() <= 1 || places.stream().noneMatch(Place::standsIn)) {
+    private static List<TopicQueues> closeDraining(List<TopicQueues> places) {
+        if (places.size() <= 1 || places.stream().noneMatch(TopicQueues::canTakeOver)) {
             return places;
         }
         return places.stream()
                 .map(place -> place.group().leaving() && place.isReplaceable()
-                        ? new Place(
+                        ? new TopicQueues(
                                 place.group(),
                                 place.queueCount(),
                                 place.acceptTypes(),
-                                Place.permission(place.permission() == Permission.READ_WRITE, false))
+                                TopicQueues.permission(place.permission() == Permission.READ_WRITE, false))
                         : place)
                 .toList();
     }
@@ -213,19 +213,19 @@ public final class RouteEncoder {
      * Returns the topic's known queues, or the queues that its first message would create (D18). The query creates
      * nothing.
      */
-    private List<Place> places(String topic) {
-        List<Place> places = source.places(topic);
+    private List<TopicQueues> places(String topic) {
+        List<TopicQueues> places = source.places(topic);
         if (!places.isEmpty() || !ResourceNames.creatable(topic)) {
             return places;
         }
-        if (ResourceNames.isDeadLetters(topic)) {
+        if (ResourceNames.isDlqTopic(topic)) {
             // Each broker group creates its own single-queue dead-letter topic on demand. Clients can only read it.
             return source.groups().stream()
-                    .map(group -> new Place(group, 1, List.of(MessageType.NORMAL), Permission.READ))
+                    .map(group -> new TopicQueues(group, 1, List.of(MessageType.NORMAL), Permission.READ))
                     .toList();
         }
         return creator(topic, source.groups()).stream()
-                .map(group -> new Place(group, group.autoCreateQueues().orElseThrow(), TYPES_OF_NEW_TOPICS))
+                .map(group -> new TopicQueues(group, group.autoCreateQueues().orElseThrow(), TYPES_OF_NEW_TOPICS))
                 .toList();
     }
 
@@ -234,15 +234,15 @@ public final class RouteEncoder {
      * choice, and groups being drained the second last. While any replica runs an older version, all servers choose by
      * name as that version does, because it would otherwise reject the message.
      */
-    public static Optional<Group> creator(String topic, List<Group> groups) {
+    public static Optional<BrokerGroup> creator(String topic, List<BrokerGroup> groups) {
         boolean byName =
                 groups.stream().flatMap(group -> group.replicas().stream()).anyMatch(Replica::createsByName);
-        return Placement.order(topic, groups, Group::name).stream()
+        return TopicPlacementPolicy.order(topic, groups, BrokerGroup::name).stream()
                 .filter(group -> group.autoCreateQueues().isPresent())
-                .min(byName ? Comparator.comparing(Group::name) : Group.FITTEST_FIRST);
+                .min(byName ? Comparator.comparing(BrokerGroup::name) : BrokerGroup.PREFERRED_FIRST);
     }
 
-    private static MessageQueue.Builder queue(Resource topic, Place place, Broker broker) {
+    private static MessageQueue.Builder queue(Resource topic, TopicQueues place, Broker broker) {
         return MessageQueue.newBuilder()
                 .setTopic(topic)
                 .setPermission(place.permission())
@@ -255,30 +255,30 @@ public final class RouteEncoder {
      * with all addresses. Clients that use only one address get one broker per replica, so that they can fail over.
      * Every replica accepts requests for all queues.
      */
-    static List<Broker> brokers(Group group, Caller caller) {
-        List<Replica> replicas = caller.livingOnly() ? living(group) : group.replicas();
-        if (replicas.size() == 1 || caller.takesSeveral(areLiteralsOfOneFamily(replicas))) {
-            List<Replica> order = caller == Caller.CPP ? leaderFirst(group, replicas) : replicas;
+    static List<Broker> brokers(BrokerGroup group, GrpcClientType caller) {
+        List<Replica> replicas = caller.liveOnly() ? liveReplicas(group) : group.replicas();
+        if (replicas.size() == 1 || caller.acceptsSeveral(areLiteralsOfOneFamily(replicas))) {
+            List<Replica> order = caller == GrpcClientType.CPP ? leaderFirst(group, replicas) : replicas;
             return List.of(broker(group.name(), order, caller));
         }
-        return leaderFirst(group, living(group)).stream()
+        return leaderFirst(group, liveReplicas(group)).stream()
                 .map(replica -> broker(group.name() + "/" + replica.id(), List.of(replica), caller))
                 .toList();
     }
 
-    private static List<Replica> living(Group group) {
+    private static List<Replica> liveReplicas(BrokerGroup group) {
         List<Replica> living =
                 group.replicas().stream().filter(Replica::connected).toList();
         return living.isEmpty() ? group.replicas() : living;
     }
 
-    private static List<Replica> leaderFirst(Group group, List<Replica> replicas) {
+    private static List<Replica> leaderFirst(BrokerGroup group, List<Replica> replicas) {
         List<Replica> order = new ArrayList<>(replicas);
         order.sort(Comparator.comparing(replica -> !group.leader().equals(Optional.of(replica.id()))));
         return order;
     }
 
-    private static Broker broker(String name, List<Replica> replicas, Caller caller) {
+    private static Broker broker(String name, List<Replica> replicas, GrpcClientType caller) {
         return Broker.newBuilder()
                 .setName(name)
                 .setId(MASTER_ID)
@@ -286,19 +286,19 @@ public final class RouteEncoder {
                 .build();
     }
 
-    private static Endpoints endpoints(List<Replica> replicas, Caller caller) {
+    private static Endpoints endpoints(List<Replica> replicas, GrpcClientType caller) {
         AddressScheme scheme = scheme(replicas, caller);
         boolean findsNamesOnce = caller.isJava()
                 && (replicas.size() > 1 || scheme == AddressScheme.IPv4)
                 && replicas.stream().noneMatch(replica -> isIpv4(literal(replica.clientHost())));
         Endpoints.Builder endpoints = Endpoints.newBuilder().setScheme(scheme);
-        for (Replica replica : findsNamesOnce ? inAnotherWay(replicas) : replicas) {
+        for (Replica replica : findsNamesOnce ? withRestartSalt(replicas) : replicas) {
             String host = literal(replica.clientHost());
             endpoints.addAddresses(Address.newBuilder()
                     .setHost(caller.bracketsIpv6() && isIpv6(host) ? "[" + host + "]" : host)
                     .setPort(replica.clientPort()));
         }
-        if (caller == Caller.NODE && scheme != AddressScheme.DOMAIN_NAME) {
+        if (caller == GrpcClientType.NODE && scheme != AddressScheme.DOMAIN_NAME) {
             Address.Builder first = endpoints.getAddressesBuilder(0);
             first.setHost((scheme == AddressScheme.IPv4 ? "ipv4:" : "ipv6:") + first.getHost());
         }
@@ -310,7 +310,7 @@ public final class RouteEncoder {
      * host names once and caches the result until the list changes, so a new pattern makes it resolve them again.
      * Duplicates at the end cost nothing.
      */
-    private static List<Replica> inAnotherWay(List<Replica> replicas) {
+    private static List<Replica> withRestartSalt(List<Replica> replicas) {
         long processes = 0;
         for (Replica replica : replicas) {
             processes = 31 * processes + replica.process();
@@ -332,7 +332,7 @@ public final class RouteEncoder {
      * address under the domain name scheme. So is a single name with an underscore for Java clients, whose gRPC rejects
      * it as a host name.
      */
-    private static AddressScheme scheme(List<Replica> replicas, Caller caller) {
+    private static AddressScheme scheme(List<Replica> replicas, GrpcClientType caller) {
         if (replicas.stream().anyMatch(replica -> isIpv6(replica.clientHost()))) {
             return AddressScheme.IPv6;
         }

@@ -13,25 +13,26 @@ import java.util.UUID;
 public interface RouteSource {
 
     /** Returns all known broker groups, sorted by name. */
-    List<Group> groups();
+    List<BrokerGroup> groups();
 
     /**
      * Returns the available broker groups, or all groups if none is available. A group that is down stays known for up
      * to a day.
      */
-    default List<Group> answeringGroups() {
-        List<Group> all = groups();
-        List<Group> answering = all.stream().filter(Group::answers).toList();
+    default List<BrokerGroup> availableGroups() {
+        List<BrokerGroup> all = groups();
+        List<BrokerGroup> answering =
+                all.stream().filter(BrokerGroup::available).toList();
         return answering.isEmpty() ? all : answering;
     }
 
     /** Returns the broker group of this replica, or all groups on a name server. */
-    default List<Group> ownGroups() {
+    default List<BrokerGroup> ownGroups() {
         return groups();
     }
 
     /** Returns the broker groups that this replica does not belong to, or an empty list on a name server. */
-    default List<Group> otherGroups() {
+    default List<BrokerGroup> otherGroups() {
         return List.of();
     }
 
@@ -55,11 +56,11 @@ public interface RouteSource {
      * Returns the topic's queues in each broker group that hosts it, sorted by group name. The list is empty for an
      * unknown topic.
      */
-    List<Place> places(String topic);
+    List<TopicQueues> places(String topic);
 
     /** Returns whether the topic is of type fifo in any broker group. Called for each send of a remoting client. */
     default boolean isFifo(String topic) {
-        for (Place place : places(topic)) {
+        for (TopicQueues place : places(topic)) {
             if (place.isFifo()) {
                 return true;
             }
@@ -76,7 +77,7 @@ public interface RouteSource {
     }
 
     /** Returns the replicas whose registration was rejected, because another broker group or process has their name. */
-    default List<Refused> refused() {
+    default List<RejectedReplica> rejected() {
         return List.of();
     }
 
@@ -85,7 +86,7 @@ public interface RouteSource {
      *
      * @param reason the cause and its remedy
      */
-    record Refused(String groupName, UUID groupUuid, Replica replica, String reason) {}
+    record RejectedReplica(String groupName, UUID groupUuid, Replica replica, String reason) {}
 
     /**
      * The routing state of a broker group.
@@ -96,9 +97,9 @@ public interface RouteSource {
      *     servers
      * @param autoCreateQueues the queue count of auto-created topics, or empty if auto-creation is off
      * @param leaving whether the group is being drained, so that new messages and topics go to other groups
-     * @param answers whether the group is available: it accepts messages now, or will after an election
+     * @param available whether the group is available: it accepts messages now, or will after an election
      */
-    record Group(
+    record BrokerGroup(
             String name,
             Optional<UUID> groupUuid,
             long term,
@@ -106,15 +107,15 @@ public interface RouteSource {
             List<Replica> replicas,
             Optional<Integer> autoCreateQueues,
             boolean leaving,
-            boolean answers) {
+            boolean available) {
         /**
          * The order of preference for new topics: available groups first, and among them the groups that are not being
          * drained.
          */
-        public static final Comparator<Group> FITTEST_FIRST =
-                Comparator.comparing((Group group) -> !group.answers()).thenComparing(Group::leaving);
+        public static final Comparator<BrokerGroup> PREFERRED_FIRST =
+                Comparator.comparing((BrokerGroup group) -> !group.available()).thenComparing(BrokerGroup::leaving);
 
-        public Group {
+        public BrokerGroup {
             replicas = List.copyOf(replicas);
         }
 
@@ -122,7 +123,7 @@ public interface RouteSource {
          * Creates a group that is available if it has a leader and a connected replica, or if a majority of its
          * replicas is connected.
          */
-        public Group(
+        public BrokerGroup(
                 String name,
                 Optional<UUID> groupUuid,
                 long term,
@@ -143,7 +144,7 @@ public interface RouteSource {
         }
 
         /** Creates a group that is not being drained, and derives its availability from its replicas. */
-        public Group(
+        public BrokerGroup(
                 String name,
                 Optional<UUID> groupUuid,
                 long term,
@@ -154,8 +155,8 @@ public interface RouteSource {
         }
 
         /** Returns a copy that is marked as available. */
-        public Group answering() {
-            return new Group(name, groupUuid, term, leader, replicas, autoCreateQueues, leaving, true);
+        public BrokerGroup asAvailable() {
+            return new BrokerGroup(name, groupUuid, term, leader, replicas, autoCreateQueues, leaving, true);
         }
     }
 
@@ -167,7 +168,7 @@ public interface RouteSource {
      * @param connected whether the responding server has a live connection from the replica
      * @param process a value that changes when the replica restarts, after which its host name may resolve to another
      *     address; 0 if unknown
-     * @param classic whether the replica is known to accept remoting clients
+     * @param remoting whether the replica is known to accept remoting clients
      * @param createsByName whether the replica is registered and runs an older version, which auto-creates topics only
      *     in the first broker group by name
      */
@@ -178,7 +179,7 @@ public interface RouteSource {
             String adminAddress,
             boolean connected,
             long process,
-            boolean classic,
+            boolean remoting,
             boolean createsByName) {
         public Replica(
                 int id, String clientHost, int clientPort, String adminAddress, boolean connected, long process) {
@@ -191,12 +192,12 @@ public interface RouteSource {
     }
 
     /** The queues of a topic in one broker group. */
-    record Place(Group group, int queueCount, List<MessageType> acceptTypes, Permission permission) {
-        public Place {
+    record TopicQueues(BrokerGroup group, int queueCount, List<MessageType> acceptTypes, Permission permission) {
+        public TopicQueues {
             acceptTypes = List.copyOf(acceptTypes);
         }
 
-        public Place(Group group, int queueCount, List<MessageType> acceptTypes) {
+        public TopicQueues(BrokerGroup group, int queueCount, List<MessageType> acceptTypes) {
             this(group, queueCount, acceptTypes, Permission.READ_WRITE);
         }
 
@@ -206,8 +207,8 @@ public interface RouteSource {
         }
 
         /** Returns whether these queues can take over the messages of a broker group that is being drained. */
-        public boolean standsIn() {
-            return !group.leaving && isReplaceable() && group.answers();
+        public boolean canTakeOver() {
+            return !group.leaving && isReplaceable() && group.available();
         }
 
         /**
@@ -220,8 +221,8 @@ public interface RouteSource {
         }
 
         /** @param route the topic's route as a broker registered it */
-        public static Place of(Group group, TopicRoute route) {
-            return new Place(
+        public static TopicQueues of(BrokerGroup group, TopicRoute route) {
+            return new TopicQueues(
                     group,
                     route.getQueueCount(),
                     route.getAcceptMessageTypesList().stream()

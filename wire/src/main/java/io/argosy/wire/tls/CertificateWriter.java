@@ -30,8 +30,8 @@ record CertificateWriter(
     private static final int VERSION_TAG = 0xa0;
     private static final int EXTENSIONS_TAG = 0xa3;
 
-    private static final byte[] ECDSA_WITH_SHA256 = Der.sequence(Der.identifier("1.2.840.10045.4.3.2"));
-    private static final byte[] COMMON_NAME = Der.identifier("2.5.4.3");
+    private static final byte[] ECDSA_WITH_SHA256 = DerEncoder.sequence(DerEncoder.identifier("1.2.840.10045.4.3.2"));
+    private static final byte[] COMMON_NAME = DerEncoder.identifier("2.5.4.3");
 
     static KeyPair newKeys(SecureRandom random) throws GeneralSecurityException {
         KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
@@ -40,34 +40,34 @@ record CertificateWriter(
     }
 
     static byte[] extension(String identifier, byte[] content) {
-        return Der.sequence(Der.identifier(identifier), Der.octets(content));
+        return DerEncoder.sequence(DerEncoder.identifier(identifier), DerEncoder.octets(content));
     }
 
     /** Encodes a critical extension, which a verifier must understand. */
     static byte[] critical(String identifier, byte[] content) {
-        return Der.sequence(Der.identifier(identifier), Der.yes(), Der.octets(content));
+        return DerEncoder.sequence(DerEncoder.identifier(identifier), DerEncoder.yes(), DerEncoder.octets(content));
     }
 
     /** @throws GeneralSecurityException if this JDK lacks elliptic curves */
     X509Certificate sign(PrivateKey issuerKey, SecureRandom random) throws GeneralSecurityException {
-        byte[] toBeSigned = Der.sequence(
-                Der.tagged(VERSION_TAG, Der.integer(BigInteger.TWO)),
-                Der.integer(new BigInteger(SERIAL_BITS, random)),
+        byte[] toBeSigned = DerEncoder.sequence(
+                DerEncoder.tagged(VERSION_TAG, DerEncoder.integer(BigInteger.TWO)),
+                DerEncoder.integer(new BigInteger(SERIAL_BITS, random)),
                 ECDSA_WITH_SHA256,
                 distinguished(issuer),
-                Der.sequence(Der.time(validFrom), Der.time(validUntil)),
+                DerEncoder.sequence(DerEncoder.time(validFrom), DerEncoder.time(validUntil)),
                 distinguished(name),
                 key.getEncoded(),
-                Der.tagged(EXTENSIONS_TAG, Der.sequence(extensions.toArray(byte[][]::new))));
+                DerEncoder.tagged(EXTENSIONS_TAG, DerEncoder.sequence(extensions.toArray(byte[][]::new))));
         Signature signature = Signature.getInstance("SHA256withECDSA");
         signature.initSign(issuerKey, random);
         signature.update(toBeSigned);
-        byte[] encoded = Der.sequence(toBeSigned, ECDSA_WITH_SHA256, Der.bits(0, signature.sign()));
+        byte[] encoded = DerEncoder.sequence(toBeSigned, ECDSA_WITH_SHA256, DerEncoder.bits(0, signature.sign()));
         return (X509Certificate)
                 CertificateFactory.getInstance("X.509").generateCertificate(new ByteArrayInputStream(encoded));
     }
 
     private static byte[] distinguished(String commonName) {
-        return Der.sequence(Der.set(Der.sequence(COMMON_NAME, Der.text(commonName))));
+        return DerEncoder.sequence(DerEncoder.set(DerEncoder.sequence(COMMON_NAME, DerEncoder.text(commonName))));
     }
 }

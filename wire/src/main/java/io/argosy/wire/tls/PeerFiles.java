@@ -18,8 +18,8 @@ public record PeerFiles(PemFiles own, Path authority) {
      *
      * @param host the host at which they reach this server, or empty to skip host name verification
      */
-    public Optional<String> refusal(Optional<String> host) throws IOException, GeneralSecurityException {
-        return Rehearsal.refusal(
-                own.read(), PemText.certificates(authority, PemFiles.text(authority)), host, host.isEmpty());
+    public Optional<String> rejection(Optional<String> host) throws IOException, GeneralSecurityException {
+        return TlsHandshakeDryRun.rejection(
+                own.read(), PemCodec.certificates(authority, PemFiles.text(authority)), host, host.isEmpty());
     }
 }

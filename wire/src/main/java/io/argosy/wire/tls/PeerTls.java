@@ -1,8 +1,8 @@
 package io.argosy.wire.tls;
 
 import com.google.protobuf.ByteString;
+import io.argosy.wire.tls.DualCertificateKeyManager.Kind;
 import io.argosy.wire.tls.PemFiles.Content;
-import io.argosy.wire.tls.TwoCertificates.Kind;
 import io.grpc.Attributes;
 import io.grpc.Status;
 import io.grpc.netty.shaded.io.grpc.netty.GrpcHttp2ConnectionHandler;
@@ -38,7 +38,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Mutual TLS between the servers of a cluster. By default, it needs no CA and no setup: both sides present a
- * certificate derived from the cluster secret ({@link ClusterMark}) and verify the other side's certificate. CA-issued
+ * certificate derived from the cluster secret ({@link ClusterCertificates}) and verify the other side's certificate. CA-issued
  * certificates with host names can be used instead or in addition.
  */
 public final class PeerTls {
@@ -57,20 +57,24 @@ public final class PeerTls {
      */
     private final Set<String> proven = ConcurrentHashMap.newKeySet();
 
-    private volatile Keys keys;
+    private volatile TlsContexts keys;
 
     // The following fields are guarded by this.
     private List<byte[]> secrets;
     private List<String> read;
-    private Optional<Issued> issued;
+    private Optional<CaMaterial> issued;
     private String problem = "";
 
     /** The certificates and TLS contexts for new connections. */
-    private record Keys(
-            ClusterMark mark, Content marked, SslContext asServer, SslContext asClient, SslContext toClientPorts) {}
+    private record TlsContexts(
+            ClusterCertificates mark,
+            Content marked,
+            SslContext asServer,
+            SslContext asClient,
+            SslContext toClientPorts) {}
 
     /** The CA-issued certificate and the trusted CA certificates, as loaded from their files. */
-    private record Issued(Content own, List<X509Certificate> authorities) {}
+    private record CaMaterial(Content own, List<X509Certificate> authorities) {}
 
     private PeerTls(List<byte[]> secrets, Optional<PeerFiles> files, TlsUse use, SecureRandom random)
             throws IOException, GeneralSecurityException {
@@ -123,18 +127,18 @@ public final class PeerTls {
                 PemFiles.text(files.get().authority()));
     }
 
-    private static Optional<Issued> issued(Optional<PeerFiles> files, List<String> texts)
+    private static Optional<CaMaterial> issued(Optional<PeerFiles> files, List<String> texts)
             throws GeneralSecurityException {
         if (files.isEmpty()) {
             return Optional.empty();
         }
-        return Optional.of(new Issued(
+        return Optional.of(new CaMaterial(
                 files.get().own().content(texts.get(0), texts.get(1)),
-                PemText.certificates(files.get().authority(), texts.get(2))));
+                PemCodec.certificates(files.get().authority(), texts.get(2))));
     }
 
     /** Replaces the keys for new connections. */
-    public synchronized void know(List<byte[]> changed) {
+    public synchronized void updateKeys(List<byte[]> changed) {
         try {
             keys = make(changed, issued);
             secrets = changed;
@@ -147,18 +151,18 @@ public final class PeerTls {
      * Returns the fingerprints of the accepted secrets, with the newest last. The fingerprints are safe to disclose.
      */
     public List<ByteString> secretNames() {
-        return keys.mark.names();
+        return keys.mark.fingerprints();
     }
 
     /**
      * Reloads the certificate files if they have changed, and keeps the previous certificates if the files are invalid.
      * Call this about once a second.
      */
-    public synchronized void look() {
+    public synchronized void reload() {
         try {
             List<String> now = read(files);
             if (!now.equals(read)) {
-                Optional<Issued> next = issued(files, now);
+                Optional<CaMaterial> next = issued(files, now);
                 keys = make(secrets, next);
                 issued = next;
                 read = now;
@@ -173,17 +177,18 @@ public final class PeerTls {
         }
     }
 
-    private Keys make(List<byte[]> of, Optional<Issued> given) throws GeneralSecurityException, SSLException {
-        ClusterMark mark = new ClusterMark(of);
+    private TlsContexts make(List<byte[]> of, Optional<CaMaterial> given)
+            throws GeneralSecurityException, SSLException {
+        ClusterCertificates mark = new ClusterCertificates(of);
         SelfSignedCertificate own = mark.newCertificate(random);
         Content marked = new Content(List.of(own.certificate()), own.key());
         boolean isMarkEnough = given.isEmpty() || use == TlsUse.PREFERRED;
-        Content issuedOwn = given.map(Issued::own).orElse(marked);
+        Content issuedOwn = given.map(CaMaterial::own).orElse(marked);
         Content first = isMarkEnough ? marked : issuedOwn;
-        TwoCertificates shown = new TwoCertificates(() -> first, issuedOwn, Kind.MARKED);
-        SimpleTrust trust = given.isEmpty()
+        DualCertificateKeyManager shown = new DualCertificateKeyManager(() -> first, issuedOwn, Kind.MARKED);
+        BaseTrustManager trust = given.isEmpty()
                 ? mark.trust()
-                : new PeerTrust(
+                : new PeerTrustManager(
                         given.get().authorities(),
                         isMarkEnough ? Optional.of(mark) : Optional.empty(),
                         own.certificate());
@@ -191,15 +196,15 @@ public final class PeerTls {
                 .keyManager(shown)
                 .trustManager(trust)
                 .build();
-        return new Keys(
+        return new TlsContexts(
                 mark,
                 marked,
                 GrpcSslContexts.configure(SslContextBuilder.forServer(shown))
                         .trustManager(trust)
                         .clientAuth(ClientAuth.REQUIRE)
                         .build(),
-                given.isEmpty() ? asClient : Kind.ISSUED.asked(asClient),
-                Kind.MARKED.asked(GrpcSslContexts.forClient()
+                given.isEmpty() ? asClient : Kind.ISSUED.requestedBy(asClient),
+                Kind.MARKED.requestedBy(GrpcSslContexts.forClient()
                         .keyManager(marked.key(), marked.certificates())
                         .trustManager(new ClientPortTrust(mark))
                         .build()));
@@ -211,32 +216,32 @@ public final class PeerTls {
      * @param refusals called on network threads with the address of each rejected caller and the reason
      */
     public void on(NettyServerBuilder listener, BiConsumer<SocketAddress, String> refusals) {
-        listener.protocolNegotiator(new PeerListening(() -> keys.asServer, this::isServer, refusals))
+        listener.protocolNegotiator(new PeerTlsNegotiator(() -> keys.asServer, this::isServer, refusals))
                 .handshakeTimeout(HANDSHAKE_SECONDS, TimeUnit.SECONDS);
     }
 
     /** Returns an action that closes the connection with these attributes, which must belong to a peer listener. */
-    public static Runnable endOf(Attributes attributes) {
-        return PeerListening.endOf(attributes);
+    public static Runnable closerOf(Attributes attributes) {
+        return PeerTlsNegotiator.closerOf(attributes);
     }
 
     /**
      * Lifts the limits of the connection with these attributes, whose caller has authenticated with the cluster secret.
      */
-    public static void proved(Attributes attributes) {
-        PeerListening.proved(attributes);
+    public static void authenticated(Attributes attributes) {
+        PeerTlsNegotiator.authenticated(attributes);
     }
 
     /** Enables TLS on a channel to another server's peer port. */
     public void on(NettyChannelBuilder channel) {
         InternalNettyChannelBuilder.setProtocolNegotiatorFactory(
-                channel, new Dialing.Factory(() -> keys.asClient, true));
+                channel, new OutboundNegotiator.Factory(() -> keys.asClient, true));
     }
 
     /** Enables TLS on a channel to another server's client port, and requests that server's cluster certificate. */
     public void onClientPort(NettyChannelBuilder channel) {
         InternalNettyChannelBuilder.setProtocolNegotiatorFactory(
-                channel, new Dialing.Factory(() -> keys.toClientPorts, false));
+                channel, new OutboundNegotiator.Factory(() -> keys.toClientPorts, false));
     }
 
     /**
@@ -244,32 +249,32 @@ public final class PeerTls {
      * certificate to other servers.
      */
     public SslContextBuilder clientPort(Content shown) {
-        return SslContextBuilder.forServer(new TwoCertificates(() -> keys.marked, shown, Kind.ISSUED));
+        return SslContextBuilder.forServer(new DualCertificateKeyManager(() -> keys.marked, shown, Kind.ISSUED));
     }
 
     /**
      * Makes a client port request client certificates, and reject certificates that are from neither the given CAs nor
      * this cluster.
      */
-    public void knowUsers(SslContextBuilder clientPort, List<X509Certificate> authorities)
+    public void trustUsers(SslContextBuilder clientPort, List<X509Certificate> authorities)
             throws GeneralSecurityException {
-        clientPort.clientAuth(ClientAuth.OPTIONAL).trustManager(new ClientTrust(authorities, this::isServer));
+        clientPort.clientAuth(ClientAuth.OPTIONAL).trustManager(new UserCertTrustManager(authorities, this::isServer));
     }
 
     /** Returns the user named by the client's certificate, or empty if the caller presented none or is a server. */
     public Optional<String> user(SSLSession session) {
-        return ClientTrust.shown(session)
-                .filter(certificate -> !isServer(certificate) && !Authority.isForServer(certificate))
-                .flatMap(ClientTrust::commonName);
+        return UserCertTrustManager.presented(session)
+                .filter(certificate -> !isServer(certificate) && !CertificateAuthority.isForServer(certificate))
+                .flatMap(UserCertTrustManager::commonName);
     }
 
     /** Returns whether the caller presented a cluster certificate. */
     public boolean isServer(SSLSession session) {
-        return ClientTrust.shown(session).filter(this::isServer).isPresent();
+        return UserCertTrustManager.presented(session).filter(this::isServer).isPresent();
     }
 
     private boolean isServer(X509Certificate certificate) {
-        return keys.mark.isOn(certificate);
+        return keys.mark.isMarked(certificate);
     }
 
     /**
@@ -277,11 +282,11 @@ public final class PeerTls {
      * certificate, so any certificate is accepted until that server has presented a cluster certificate once. This
      * exception is needed only while the previous release is supported.
      */
-    private final class ClientPortTrust extends SimpleTrust {
+    private final class ClientPortTrust extends BaseTrustManager {
 
-        private final ClusterMark mark;
+        private final ClusterCertificates mark;
 
-        ClientPortTrust(ClusterMark mark) {
+        ClientPortTrust(ClusterCertificates mark) {
             this.mark = mark;
         }
 
@@ -295,11 +300,11 @@ public final class PeerTls {
                 throws CertificateException {
             String server = engine.map(dialed -> dialed.getPeerHost() + ":" + dialed.getPeerPort())
                     .orElse("");
-            if (mark.isOn(chain[0])) {
+            if (mark.isMarked(chain[0])) {
                 proven.add(server);
             } else if (proven.contains(server)) {
                 // The status UNAVAILABLE makes callers try other replicas.
-                throw ClusterMark.refusal(
+                throw ClusterCertificates.rejection(
                         Status.UNAVAILABLE,
                         "the server at " + server
                                 + " has shown before that it belongs to this cluster, and does not now; if it went back to an older"
@@ -314,7 +319,7 @@ public final class PeerTls {
      * @param context supplies the current TLS context
      * @param largeFrames whether the connection mostly carries large frames
      */
-    private record Dialing(Supplier<SslContext> context, boolean largeFrames)
+    private record OutboundNegotiator(Supplier<SslContext> context, boolean largeFrames)
             implements InternalProtocolNegotiator.ProtocolNegotiator {
 
         /** Creates one negotiator for each channel. */
@@ -323,7 +328,7 @@ public final class PeerTls {
 
             @Override
             public InternalProtocolNegotiator.ProtocolNegotiator newNegotiator() {
-                return new Dialing(context, largeFrames);
+                return new OutboundNegotiator(context, largeFrames);
             }
 
             /** Returns no default port, because server addresses always include a port. */

@@ -1,6 +1,6 @@
 package io.argosy.wire.tls;
 
-import io.argosy.wire.text.SavedText;
+import io.argosy.wire.text.TextFileDecoder;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -41,16 +41,16 @@ public record PemFiles(Path certificateChain, Path key) {
      * Returns why clients that trust the issuer and verify host names would reject the certificate at this host, or
      * empty if they would accept it.
      */
-    public Optional<String> refusalAt(String host) throws IOException, GeneralSecurityException {
+    public Optional<String> rejectionAt(String host) throws IOException, GeneralSecurityException {
         Content content = read();
-        return Rehearsal.refusal(content, content.chain(), Optional.of(host), false);
+        return TlsHandshakeDryRun.rejection(content, content.chain(), Optional.of(host), false);
     }
 
     /** Parses file contents that were already read, with the same checks as {@link #read}. */
     public Content content(String chainText, String keyText) throws GeneralSecurityException {
-        List<X509Certificate> chain = PemText.certificates(certificateChain, chainText);
-        PrivateKey read = PemKey.read(key, keyText);
-        if (!PemText.isPair(chain.get(0), read)) {
+        List<X509Certificate> chain = PemCodec.certificates(certificateChain, chainText);
+        PrivateKey read = PemKeyParser.read(key, keyText);
+        if (!PemCodec.isPair(chain.get(0), read)) {
             throw new GeneralSecurityException(
                     "the key in " + key + " does not belong to the first certificate in " + certificateChain);
         }
@@ -59,6 +59,6 @@ public record PemFiles(Path certificateChain, Path key) {
 
     /** Reads a PEM file as ISO-8859-1, because the text between its blocks can be in any encoding. */
     public static String text(Path file) throws IOException {
-        return new String(SavedText.plain(Files.readAllBytes(file)), StandardCharsets.ISO_8859_1);
+        return new String(TextFileDecoder.toUtf8(Files.readAllBytes(file)), StandardCharsets.ISO_8859_1);
     }
 }

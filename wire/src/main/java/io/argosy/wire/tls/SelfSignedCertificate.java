@@ -35,9 +35,9 @@ public record SelfSignedCertificate(PrivateKey key, X509Certificate certificate)
      */
     public static SelfSignedCertificate create(String name, Instant now, SecureRandom random)
             throws GeneralSecurityException {
-        byte[] localNames = Der.sequence(
-                Der.tagged(DNS_NAME_TAG, "localhost".getBytes(StandardCharsets.US_ASCII)),
-                Der.tagged(IP_ADDRESS_TAG, new byte[] {127, 0, 0, 1}));
+        byte[] localNames = DerEncoder.sequence(
+                DerEncoder.tagged(DNS_NAME_TAG, "localhost".getBytes(StandardCharsets.US_ASCII)),
+                DerEncoder.tagged(IP_ADDRESS_TAG, new byte[] {127, 0, 0, 1}));
         byte[] extension = CertificateWriter.extension(ALTERNATIVE_NAMES, localNames);
         return create(name, now, random, key -> List.of(extension));
     }

@@ -9,8 +9,8 @@ import io.argosy.proto.v1.ClusterSettings;
 import io.argosy.proto.v1.Grant;
 import io.argosy.proto.v1.GrantedAction;
 import io.argosy.proto.v1.User;
-import io.argosy.wire.access.Right.Action;
-import io.argosy.wire.access.Right.Resource;
+import io.argosy.wire.access.AccessPermission.Action;
+import io.argosy.wire.access.AccessPermission.Resource;
 import io.argosy.wire.auth.ClusterSecret;
 import io.argosy.wire.protocol.ClientHeaders;
 import io.grpc.Metadata;
@@ -31,10 +31,10 @@ class AccessTableTest {
     /** HMAC-SHA1 of the text above under "s3cret", as openssl computes it. */
     private static final String SIGNATURE = "2c7e0de3ef06f3b304a4f0b6cd28f6b605aa9c33";
 
-    private final SecretKeeper keeper = SecretKeeper.fresh(RANDOM);
+    private final UserSecretCipher keeper = UserSecretCipher.fresh(RANDOM);
     private final ClusterSettings settings = ClusterSettings.newBuilder()
             .setAccess(AccessMode.ACCESS_MODE_ON)
-            .addAllLockedKeys(keeper.lockedWith(CLUSTER, RANDOM))
+            .addAllLockedKeys(keeper.wrappedWith(CLUSTER, RANDOM))
             .addUsers(user("shop", "old", "s3cret"))
             .addUsers(user("gone", "s3cret").setDisabled(true))
             .addUsers(user("root", "s3cret").setSuperuser(true))
@@ -51,7 +51,7 @@ class AccessTableTest {
     private User.Builder user(String name, String... secrets) {
         User.Builder user = User.newBuilder().setName(name);
         for (String secret : secrets) {
-            user.addSecrets(keeper.seal(secret.getBytes(StandardCharsets.UTF_8), RANDOM));
+            user.addSecrets(keeper.encrypt(secret.getBytes(StandardCharsets.UTF_8), RANDOM));
         }
         return user;
     }
@@ -70,9 +70,10 @@ class AccessTableTest {
 
     @Test
     void aRightIsOneWordForAShell() {
-        assertThat(Right.to(Action.PUBLISH, Resource.TOPIC, "orders").inCommand())
+        assertThat(AccessPermission.to(Action.PUBLISH, Resource.TOPIC, "orders").toArguments())
                 .isEqualTo("publish topic:orders");
-        assertThat(Right.to(Action.PUBLISH, Resource.TOPIC, "orders|eu").inCommand())
+        assertThat(AccessPermission.to(Action.PUBLISH, Resource.TOPIC, "orders|eu")
+                        .toArguments())
                 .isEqualTo("publish \"topic:orders|eu\"");
     }
 
@@ -123,12 +124,12 @@ class AccessTableTest {
 
     @Test
     void whatNoUserSignedHasNoUserAndSaysWhy() {
-        assertThat(table.identify("", "")).isEqualTo(Identity.NONE);
-        assertThat(table.identify(header("", SIGNATURE), SIGNED)).isEqualTo(Identity.NONE);
+        assertThat(table.identify("", "")).isEqualTo(AuthenticationResult.NONE);
+        assertThat(table.identify(header("", SIGNATURE), SIGNED)).isEqualTo(AuthenticationResult.NONE);
         for (String wrong : new String[] {
             header("shop", SIGNATURE.replace('0', '1') + "0"), header("shop", "zz"), header("other", SIGNATURE), "shop"
         }) {
-            Identity identity = table.identify(wrong, SIGNED);
+            AuthenticationResult identity = table.identify(wrong, SIGNED);
             assertThat(identity.isKnown()).as(wrong).isFalse();
             assertThat(identity.problem()).as(wrong).isNotBlank();
         }
@@ -147,7 +148,7 @@ class AccessTableTest {
         return ClientHeaders.of(headers);
     }
 
-    private Identity certified(String user) {
+    private AuthenticationResult certified(String user) {
         return table.identify(client("", user, 1, 1));
     }
 
@@ -217,37 +218,37 @@ class AccessTableTest {
 
     @Test
     void madeUpKeysAreToldApartAndTheirNamesAreCut() {
-        Identity madeUp = table.identify(header("x".repeat(6000), "00"), SIGNED);
+        AuthenticationResult madeUp = table.identify(header("x".repeat(6000), "00"), SIGNED);
 
         assertThat(madeUp.isUnknownKey()).isTrue();
         assertThat(madeUp.problem()).hasSizeLessThan(200);
-        assertThat(Identity.NONE.isUnknownKey()).isFalse();
+        assertThat(AuthenticationResult.NONE.isUnknownKey()).isFalse();
         assertThat(table.identify(header("gone", SIGNATURE), SIGNED).isUnknownKey())
                 .isFalse();
     }
 
     @Test
     void everyoneMayWhatWasGrantedToAllUsers() {
-        assertThat(table.why("*", Right.to(Action.SUBSCRIBE, Resource.TOPIC, "news")))
+        assertThat(table.explainGrant("*", AccessPermission.to(Action.SUBSCRIBE, Resource.TOPIC, "news")))
                 .contains("* subscribe topic:news");
-        assertThat(table.why("*", Right.to(Action.PUBLISH, Resource.TOPIC, "orders-eu")))
+        assertThat(table.explainGrant("*", AccessPermission.to(Action.PUBLISH, Resource.TOPIC, "orders-eu")))
                 .isEmpty();
     }
 
     @Test
     void aUserMayWhatWasGrantedToItOrToEveryone() {
-        assertThat(table.allows("shop", Right.to(Action.PUBLISH, Resource.TOPIC, "orders-eu")))
+        assertThat(table.allows("shop", AccessPermission.to(Action.PUBLISH, Resource.TOPIC, "orders-eu")))
                 .isTrue();
-        assertThat(table.allows("shop", Right.to(Action.SUBSCRIBE, Resource.TOPIC, "orders-eu")))
+        assertThat(table.allows("shop", AccessPermission.to(Action.SUBSCRIBE, Resource.TOPIC, "orders-eu")))
                 .isFalse();
-        assertThat(table.allows("shop", Right.to(Action.PUBLISH, Resource.TOPIC, "orders")))
+        assertThat(table.allows("shop", AccessPermission.to(Action.PUBLISH, Resource.TOPIC, "orders")))
                 .isFalse();
-        assertThat(table.why("shop", Right.to(Action.SUBSCRIBE, Resource.TOPIC, "news")))
+        assertThat(table.explainGrant("shop", AccessPermission.to(Action.SUBSCRIBE, Resource.TOPIC, "news")))
                 .contains("* subscribe topic:news");
-        assertThat(table.allows("root", Right.to(Action.PUBLISH, Resource.TOPIC, "any")))
+        assertThat(table.allows("root", AccessPermission.to(Action.PUBLISH, Resource.TOPIC, "any")))
                 .isTrue();
         for (String none : new String[] {"", "gone", "other"}) {
-            assertThat(table.allows(none, Right.to(Action.SUBSCRIBE, Resource.TOPIC, "news")))
+            assertThat(table.allows(none, AccessPermission.to(Action.SUBSCRIBE, Resource.TOPIC, "news")))
                     .as(none)
                     .isFalse();
         }
@@ -255,33 +256,34 @@ class AccessTableTest {
 
     @Test
     void whatOperatorsMayIsNoPartOfWhatClientsMay() {
-        AccessTable operators = AccessTable.ofRights(settings.toBuilder()
+        AccessTable operators = AccessTable.ofPermissions(settings.toBuilder()
                 .addGrants(grant("shop", GrantedAction.GRANTED_ACTION_MANAGE, "topic:stock"))
                 .addGrants(grant("shop", GrantedAction.GRANTED_ACTION_MANAGE, "group:a-*"))
                 .addGrants(grant("shop", GrantedAction.GRANTED_ACTION_DESCRIBE, "cluster"))
                 .build());
 
-        assertThat(operators.why("shop", Right.to(Action.DESCRIBE, Resource.TOPIC, "stock")))
+        assertThat(operators.explainGrant("shop", AccessPermission.to(Action.DESCRIBE, Resource.TOPIC, "stock")))
                 .contains("shop manage topic:stock");
-        assertThat(operators.allows("shop", Right.to(Action.DESCRIBE, Resource.GROUP, "a-b")))
+        assertThat(operators.allows("shop", AccessPermission.to(Action.DESCRIBE, Resource.GROUP, "a-b")))
                 .isTrue();
-        assertThat(operators.allows("shop", Right.DESCRIBE_CLUSTER)).isTrue();
-        for (Right none : new Right[] {
-            Right.to(Action.SUBSCRIBE, Resource.TOPIC, "stock"),
-            Right.to(Action.DESCRIBE, Resource.TOPIC, "orders-eu"),
-            Right.to(Action.DESCRIBE, Resource.GROUP, "billing"),
-            Right.parse(Action.MANAGE, "cluster")
+        assertThat(operators.allows("shop", AccessPermission.DESCRIBE_CLUSTER)).isTrue();
+        for (AccessPermission none : new AccessPermission[] {
+            AccessPermission.to(Action.SUBSCRIBE, Resource.TOPIC, "stock"),
+            AccessPermission.to(Action.DESCRIBE, Resource.TOPIC, "orders-eu"),
+            AccessPermission.to(Action.DESCRIBE, Resource.GROUP, "billing"),
+            AccessPermission.parse(Action.MANAGE, "cluster")
         }) {
             assertThat(operators.allows("shop", none)).as(none.toString()).isFalse();
         }
-        assertThatThrownBy(() -> Right.parse(Action.PUBLISH, "cluster")).hasMessageContaining("describe and manage");
+        assertThatThrownBy(() -> AccessPermission.parse(Action.PUBLISH, "cluster"))
+                .hasMessageContaining("describe and manage");
     }
 
     @Test
     void deadLettersBelongToTheirGroup() {
-        assertThat(table.allows("shop", Right.to(Action.SUBSCRIBE, Resource.TOPIC, "%DLQ%billing")))
+        assertThat(table.allows("shop", AccessPermission.to(Action.SUBSCRIBE, Resource.TOPIC, "%DLQ%billing")))
                 .isTrue();
-        assertThat(table.allows("shop", Right.to(Action.SUBSCRIBE, Resource.TOPIC, "%DLQ%other")))
+        assertThat(table.allows("shop", AccessPermission.to(Action.SUBSCRIBE, Resource.TOPIC, "%DLQ%other")))
                 .isFalse();
     }
 
@@ -289,21 +291,22 @@ class AccessTableTest {
     void withoutItsClusterSecretNoSecretIsReadAndTheMessageSaysSo() {
         AccessTable closed = AccessTable.of(settings, NEXT);
 
-        assertThat(closed.isOpen()).isFalse();
+        assertThat(closed.canVerify()).isFalse();
         assertThat(closed.identify(header("shop", SIGNATURE), SIGNED).problem()).contains("argosy cluster rekey");
-        List<ByteString> second = keeper.lockedWith(NEXT, RANDOM);
+        List<ByteString> second = keeper.wrappedWith(NEXT, RANDOM);
         assertThat(AccessTable.of(settings.toBuilder().addAllLockedKeys(second).build(), NEXT)
-                        .isOpen())
+                        .canVerify())
                 .isTrue();
     }
 
     @Test
     void aResourceIsATopicOrAGroupPerhapsWithAStar() {
-        assertThat(Right.parse(Action.PUBLISH, "topic:*").resourceText()).isEqualTo("topic:*");
+        assertThat(AccessPermission.parse(Action.PUBLISH, "topic:*").resourceText())
+                .isEqualTo("topic:*");
         for (String wrong : new String[] {
             "orders", "topic:", "topic:a b", "topic:a*b", "queue:a", "", "topic:%DLQ%billing", "topic:%DLQ%*"
         }) {
-            assertThatThrownBy(() -> Right.parse(Action.SUBSCRIBE, wrong))
+            assertThatThrownBy(() -> AccessPermission.parse(Action.SUBSCRIBE, wrong))
                     .as(wrong)
                     .isInstanceOf(IllegalArgumentException.class)
                     .hasMessageContaining(wrong);
@@ -312,16 +315,17 @@ class AccessTableTest {
 
     @Test
     void accessControlNeedsASuperuser() {
-        assertThat(SettingsRules.problem(settings)).isEmpty();
-        assertThat(SettingsRules.problem(settings.toBuilder().removeUsers(2).build()))
+        assertThat(ClusterSettingsValidator.problem(settings)).isEmpty();
+        assertThat(ClusterSettingsValidator.problem(
+                        settings.toBuilder().removeUsers(2).build()))
                 .hasValueSatisfying(problem -> assertThat(problem).contains("superuser"));
-        assertThat(SettingsRules.problem(
+        assertThat(ClusterSettingsValidator.problem(
                         settings.toBuilder().addUsers(settings.getUsers(0)).build()))
                 .contains("there are two users 'shop'");
         for (String ofRocketMq : List.of("_svc", "team:app", "9f2c", "a.b@c")) {
-            assertThat(SettingsRules.nameProblem(ofRocketMq)).isEmpty();
+            assertThat(ClusterSettingsValidator.nameProblem(ofRocketMq)).isEmpty();
         }
-        assertThat(SettingsRules.nameProblem("a/b")).isPresent();
-        assertThat(SettingsRules.nameProblem("*")).isPresent();
+        assertThat(ClusterSettingsValidator.nameProblem("a/b")).isPresent();
+        assertThat(ClusterSettingsValidator.nameProblem("*")).isPresent();
     }
 }

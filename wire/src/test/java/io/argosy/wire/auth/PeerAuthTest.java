@@ -9,8 +9,8 @@ import io.argosy.proto.v1.DescribeStoreRequest;
 import io.argosy.proto.v1.DescribeStoreResponse;
 import io.argosy.proto.v1.PeerAuthGrpc;
 import io.argosy.proto.v1.RaftPeerGrpc;
+import io.argosy.wire.grpc.MarshallerOverrides;
 import io.argosy.wire.grpc.PeerEndpoints;
-import io.argosy.wire.grpc.Rebinding;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
 import io.grpc.ServerServiceDefinition;
@@ -64,7 +64,7 @@ class PeerAuthTest {
         NettyServerBuilder builder =
                 PeerEndpoints.listener(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 1 << 20);
         new PeerAuthenticator(secret, new SecureRandom(), System::nanoTime).guard(builder);
-        builder.addService(Rebinding.aliasing(new Echo().bindService()));
+        builder.addService(MarshallerOverrides.aliasing(new Echo().bindService()));
         try {
             return builder.build().start();
         } catch (IOException e) {
@@ -232,7 +232,7 @@ class PeerAuthTest {
     void aMethodServedAsBytesSeesTheMessageAsItIsOnTheWire() throws IOException {
         DescribeStoreResponse stored =
                 DescribeStoreResponse.newBuilder().setGroupName("raw").build();
-        ServerServiceDefinition service = Rebinding.withRawMethods(
+        ServerServiceDefinition service = MarshallerOverrides.withRawMethods(
                 new Echo().bindService(),
                 Map.of(RaftPeerGrpc.getDescribeStoreMethod(), ServerCalls.asyncUnaryCall((request, answer) -> {
                     answer.onNext(request.isEmpty() ? stored.toByteString() : request);
@@ -248,12 +248,12 @@ class PeerAuthTest {
         try {
             DescribeStoreResponse parsed = ClientCalls.blockingUnaryCall(
                     toRaw,
-                    Rebinding.aliasing(RaftPeerGrpc.getDescribeStoreMethod()),
+                    MarshallerOverrides.aliasing(RaftPeerGrpc.getDescribeStoreMethod()),
                     io.grpc.CallOptions.DEFAULT,
                     DescribeStoreRequest.getDefaultInstance());
             ByteString bytes = ClientCalls.blockingUnaryCall(
                     toRaw,
-                    Rebinding.raw(RaftPeerGrpc.getDescribeStoreMethod()),
+                    MarshallerOverrides.raw(RaftPeerGrpc.getDescribeStoreMethod()),
                     io.grpc.CallOptions.DEFAULT,
                     ByteString.EMPTY);
 

@@ -12,10 +12,10 @@ import io.argosy.proto.v1.DescribeStoreResponse;
 import io.argosy.proto.v1.PeerAuthGrpc;
 import io.argosy.proto.v1.RaftPeerGrpc;
 import io.argosy.wire.grpc.PeerEndpoints;
-import io.argosy.wire.tls.Authority;
+import io.argosy.wire.tls.CertificateAuthority;
 import io.argosy.wire.tls.PeerFiles;
+import io.argosy.wire.tls.PemCodec;
 import io.argosy.wire.tls.PemFiles;
-import io.argosy.wire.tls.PemText;
 import io.argosy.wire.tls.TlsUse;
 import io.grpc.Context;
 import io.grpc.Contexts;
@@ -71,13 +71,13 @@ class PeerAuthorityTest {
     private final List<Server> servers = new ArrayList<>();
     private final List<ManagedChannel> channels = new ArrayList<>();
     private Path trusted;
-    private Authority authority;
+    private CertificateAuthority authority;
     private int files;
 
     @BeforeEach
     void makeAuthority() throws Exception {
-        authority = Authority.create("authority", Instant.now(), YEAR, RANDOM);
-        trusted = Files.writeString(folder.resolve("authority.pem"), PemText.of(authority.certificate()));
+        authority = CertificateAuthority.create("authority", Instant.now(), YEAR, RANDOM);
+        trusted = Files.writeString(folder.resolve("authority.pem"), PemCodec.of(authority.certificate()));
     }
 
     @AfterEach
@@ -86,12 +86,13 @@ class PeerAuthorityTest {
         servers.forEach(Server::shutdownNow);
     }
 
-    private PeerFiles files(Authority.Issued issued) throws IOException, GeneralSecurityException {
+    private PeerFiles files(CertificateAuthority.IssuedCertificate issued)
+            throws IOException, GeneralSecurityException {
         int number = files++;
         return new PeerFiles(
                 new PemFiles(
-                        Files.writeString(folder.resolve(number + ".pem"), PemText.of(issued.certificate())),
-                        Files.writeString(folder.resolve(number + ".key"), PemText.of(issued.key()))),
+                        Files.writeString(folder.resolve(number + ".pem"), PemCodec.of(issued.certificate())),
+                        Files.writeString(folder.resolve(number + ".key"), PemCodec.of(issued.key()))),
                 trusted);
     }
 
@@ -212,7 +213,7 @@ class PeerAuthorityTest {
                 RANDOM);
         PeerCredentials server = issued(TlsUse.REQUIRED);
         List<String> refused = new CopyOnWriteArrayList<>();
-        server.onRefusal((address, reason) -> refused.add(reason));
+        server.onRejection((address, reason) -> refused.add(reason));
 
         assertThatThrownBy(() -> ask(user, server)).hasMessageContaining("the cluster secrets of the two sides differ");
 
@@ -256,16 +257,16 @@ class PeerAuthorityTest {
         PeerFiles own = server();
         PeerCredentials changing = credentials(Optional.of(own), TlsUse.REQUIRED);
         int port = listen(changing, "127.0.0.1");
-        Authority next = Authority.create("next", Instant.now(), YEAR, RANDOM);
-        Authority.Issued certificate = next.forServer("broker-1", Instant.now(), YEAR, RANDOM);
+        CertificateAuthority next = CertificateAuthority.create("next", Instant.now(), YEAR, RANDOM);
+        CertificateAuthority.IssuedCertificate certificate = next.forServer("broker-1", Instant.now(), YEAR, RANDOM);
 
-        Files.writeString(own.own().certificateChain(), PemText.of(certificate.certificate()));
-        changing.look(); // Its key is not there yet.
+        Files.writeString(own.own().certificateChain(), PemCodec.of(certificate.certificate()));
+        changing.reload(); // Its key is not there yet.
         assertThat(ask(issued(TlsUse.REQUIRED), "127.0.0.1", port)).isEqualTo(BOTH_ISSUED);
 
-        Files.writeString(own.own().key(), PemText.of(certificate.key()));
-        Files.writeString(trusted, PemText.of(authority.certificate()) + PemText.of(next.certificate()));
-        changing.look();
+        Files.writeString(own.own().key(), PemCodec.of(certificate.key()));
+        Files.writeString(trusted, PemCodec.of(authority.certificate()) + PemCodec.of(next.certificate()));
+        changing.reload();
         assertThat(ask(issued(TlsUse.REQUIRED), "127.0.0.1", port)).isEqualTo("next authority");
     }
 }

@@ -31,12 +31,12 @@ final class SecretNamesTest {
         assertThat(old).hasSize(1);
 
         Files.writeString(file, OLD + "\n---\n" + NEW);
-        server.look();
+        server.reload();
         List<ByteString> both = names(server);
         assertThat(both).hasSize(2).startsWith(old.get(0));
 
         Files.writeString(file, NEW);
-        server.look();
+        server.reload();
         assertThat(names(server)).containsExactly(both.get(1));
         assertThat(names(PeerCredentials.of(ClusterSecret.load(file), new SecureRandom())))
                 .as("on another server")

@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.argosy.wire.batch.CompactBatch.Checked;
-import io.argosy.wire.batch.CompactBatchBuilder.Labels;
+import io.argosy.wire.batch.CompactBatch.CheckResult;
+import io.argosy.wire.batch.CompactBatchBuilder.HeaderFields;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -20,7 +20,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 class CompactBatchTest {
 
-    private static final Labels LABELS = new Labels(3, 0x0123456789abcdefL, 7, 1_700_000_000_123L, 150_000_000, -2);
+    private static final HeaderFields LABELS =
+            new HeaderFields(3, 0x0123456789abcdefL, 7, 1_700_000_000_123L, 150_000_000, -2);
 
     private static CompactBatchBuilder builder() {
         return new CompactBatchBuilder(new byte[16], "host");
@@ -67,16 +68,16 @@ class CompactBatchTest {
         return copy;
     }
 
-    private static Checked.Sound sound(ByteBuffer bytes) {
-        Checked checked = CompactBatch.check(bytes);
-        assertThat(checked).isInstanceOf(Checked.Sound.class);
-        return (Checked.Sound) checked;
+    private static CheckResult.Valid sound(ByteBuffer bytes) {
+        CheckResult checked = CompactBatch.check(bytes);
+        assertThat(checked).isInstanceOf(CheckResult.Valid.class);
+        return (CheckResult.Valid) checked;
     }
 
     private static List<String> bodies(CompactBatch batch) {
         ByteBuffer opened = batch.openBodies().orElseThrow();
         List<String> bodies = new ArrayList<>();
-        CompactCursor cursor = batch.cursor();
+        CompactBatchCursor cursor = batch.cursor();
         while (cursor.next()) {
             bodies.add(UTF_8.decode(opened.slice(cursor.bodyPosition(), cursor.bodyLength()))
                     .toString());
@@ -109,7 +110,7 @@ class CompactBatchTest {
                 .containsExactly(now, now - 400, now + 599);
         assertThat(halves.dueMillis(1)).isEqualTo(CompactBatch.HALF);
         assertThat(List.of(delayed, halves)).allSatisfy(batch -> {
-            assertThat(batch.waits()).isTrue();
+            assertThat(batch.isPending()).isTrue();
             assertThat(batch.version()).isEqualTo(CompactBatch.VERSION_2);
             assertThat(batch.codec()).isEqualTo(BodyCodec.NONE);
         });
@@ -126,12 +127,12 @@ class CompactBatchTest {
 
     @Test
     void aBatchTakesHalfMessagesAloneOrThoseThatAreDueWithinASecond() {
-        assertThat(builderOf(0).takesDue(0)).isTrue();
-        assertThat(builderOf(0).takesDue(1)).isFalse();
-        assertThat(builderOf(1).takesDue(0)).isFalse();
-        assertThat(builderOf(2000, 2500).takesDue(1501)).isTrue();
-        assertThat(builderOf(2000, 2500).takesDue(1500)).isFalse();
-        assertThat(builderOf(2000, 2500).takesDue(3000)).isFalse();
+        assertThat(builderOf(0).acceptsDue(0)).isTrue();
+        assertThat(builderOf(0).acceptsDue(1)).isFalse();
+        assertThat(builderOf(1).acceptsDue(0)).isFalse();
+        assertThat(builderOf(2000, 2500).acceptsDue(1501)).isTrue();
+        assertThat(builderOf(2000, 2500).acceptsDue(1500)).isFalse();
+        assertThat(builderOf(2000, 2500).acceptsDue(3000)).isFalse();
     }
 
     @Test
@@ -148,14 +149,14 @@ class CompactBatchTest {
             repair(repaired);
             assertThat(CompactBatch.check(ByteBuffer.wrap(repaired)))
                     .isInstanceOfSatisfying(
-                            Checked.Broken.class,
+                            CheckResult.Invalid.class,
                             broken -> assertThat(broken.problem()).contains("the times"));
         }
     }
 
     @Test
     void checkTellsTheShortestAndTheLongestBody() {
-        Checked.Sound found = sound(mixed());
+        CheckResult.Valid found = sound(mixed());
 
         assertThat(found.shortestBodyBytes()).isEqualTo(5);
         assertThat(found.longestBodyBytes()).isEqualTo(300);
@@ -186,7 +187,7 @@ class CompactBatchTest {
     @Test
     void attributesAreProtobufFieldsOfTheMessageThatHasThem() {
         CompactBatch batch = CompactBatch.of(mixed());
-        CompactCursor cursor = batch.cursor();
+        CompactBatchCursor cursor = batch.cursor();
 
         cursor.moveTo(0);
         assertThat(cursor.propertiesLength() + cursor.systemLength()).isZero();
@@ -211,7 +212,7 @@ class CompactBatchTest {
     void aCursorMovesForwardsOnly() {
         for (ByteBuffer bytes : List.of(uniform(), mixed())) {
             CompactBatch batch = CompactBatch.of(bytes);
-            CompactCursor cursor = batch.cursor();
+            CompactBatchCursor cursor = batch.cursor();
 
             cursor.moveTo(2);
             assertThat(cursor.ordinal()).isEqualTo(2);
@@ -260,7 +261,7 @@ class CompactBatchTest {
 
                 assertThat(CompactBatch.check(ByteBuffer.wrap(bytes)))
                         .as("byte %d", at)
-                        .isInstanceOf(leaders ? Checked.Sound.class : Checked.Broken.class);
+                        .isInstanceOf(leaders ? CheckResult.Valid.class : CheckResult.Invalid.class);
             }
         }
     }
@@ -271,12 +272,12 @@ class CompactBatchTest {
             for (int length = 0; length < whole.limit(); length++) {
                 assertThat(CompactBatch.check(whole.slice(0, length)))
                         .as("%d bytes", length)
-                        .isInstanceOf(Checked.Broken.class);
+                        .isInstanceOf(CheckResult.Invalid.class);
             }
             ByteBuffer longer = ByteBuffer.allocate(whole.limit() + 1)
                     .put(whole.duplicate())
                     .rewind();
-            assertThat(CompactBatch.check(longer)).isInstanceOf(Checked.Broken.class);
+            assertThat(CompactBatch.check(longer)).isInstanceOf(CheckResult.Invalid.class);
         }
     }
 
@@ -292,9 +293,9 @@ class CompactBatchTest {
                     bytes[at] = (byte) value;
                     repair(bytes);
 
-                    Checked checked = CompactBatch.check(ByteBuffer.wrap(bytes));
+                    CheckResult checked = CompactBatch.check(ByteBuffer.wrap(bytes));
 
-                    if (checked instanceof Checked.Sound sound) {
+                    if (checked instanceof CheckResult.Valid sound) {
                         walk(sound.batch());
                     }
                 }
@@ -309,7 +310,7 @@ class CompactBatchTest {
         repair(bytes);
 
         assertThat(CompactBatch.check(ByteBuffer.wrap(bytes)))
-                .isEqualTo(new Checked.Broken("codec 7 of a batch is unknown"));
+                .isEqualTo(new CheckResult.Invalid("codec 7 of a batch is unknown"));
     }
 
     @ParameterizedTest
@@ -382,10 +383,10 @@ class CompactBatchTest {
     void bodiesThatOpenToAnotherSizeAreNotOpened(BodyCodec codec) {
         byte[] compressed = codec.compress(new byte[10_000], 10_000);
 
-        assertThat(codec.open(compressed, 10_000)).hasValue(new byte[10_000]);
-        assertThat(codec.open(compressed, 9_999)).isEmpty();
-        assertThat(codec.open(compressed, 10_001)).isEmpty();
-        assertThat(codec.open(new byte[] {1, 2, 3}, 10)).isEmpty();
+        assertThat(codec.decompress(compressed, 10_000)).hasValue(new byte[10_000]);
+        assertThat(codec.decompress(compressed, 9_999)).isEmpty();
+        assertThat(codec.decompress(compressed, 10_001)).isEmpty();
+        assertThat(codec.decompress(new byte[] {1, 2, 3}, 10)).isEmpty();
     }
 
     private static void repair(byte[] bytes) {
@@ -398,7 +399,7 @@ class CompactBatchTest {
     private static void walk(CompactBatch batch) {
         assertThat(batch.bornHost()).isNotNull();
         Optional<ByteBuffer> opened = batch.openBodies();
-        CompactCursor cursor = batch.cursor();
+        CompactBatchCursor cursor = batch.cursor();
         int messages = 0;
         while (cursor.next()) {
             messages++;

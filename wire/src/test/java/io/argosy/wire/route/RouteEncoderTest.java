@@ -11,9 +11,9 @@ import io.argosy.proto.v2.Permission;
 import io.argosy.proto.v2.QueryAssignmentResponse;
 import io.argosy.proto.v2.QueryRouteResponse;
 import io.argosy.proto.v2.Resource;
-import io.argosy.wire.route.RouteSource.Group;
-import io.argosy.wire.route.RouteSource.Place;
+import io.argosy.wire.route.RouteSource.BrokerGroup;
 import io.argosy.wire.route.RouteSource.Replica;
+import io.argosy.wire.route.RouteSource.TopicQueues;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
@@ -26,8 +26,8 @@ final class RouteEncoderTest {
     private static final Resource TOPIC =
             Resource.newBuilder().setResourceNamespace("ns").setName("t").build();
 
-    private static Group group(Optional<Integer> leader, Optional<Integer> autoCreateQueues) {
-        return new Group(
+    private static BrokerGroup group(Optional<Integer> leader, Optional<Integer> autoCreateQueues) {
+        return new BrokerGroup(
                 "g1", Optional.empty(), 7, leader, List.of(replica(1), replica(2), replica(3)), autoCreateQueues);
     }
 
@@ -36,23 +36,23 @@ final class RouteEncoderTest {
     }
 
     private static RouteEncoder encoder(Optional<Integer> leader, Optional<Integer> autoCreateQueues) {
-        Group group = group(leader, autoCreateQueues);
+        BrokerGroup group = group(leader, autoCreateQueues);
         return new RouteEncoder(new RouteSource() {
             @Override
-            public List<Group> groups() {
+            public List<BrokerGroup> groups() {
                 return List.of(group);
             }
 
             @Override
-            public List<Place> places(String topic) {
-                return topic.equals("t") ? List.of(new Place(group, 3, List.of(MessageType.NORMAL))) : List.of();
+            public List<TopicQueues> places(String topic) {
+                return topic.equals("t") ? List.of(new TopicQueues(group, 3, List.of(MessageType.NORMAL))) : List.of();
             }
         });
     }
 
     @Test
     void groupIsOneMasterWithAllAddressesOnEachQueue() {
-        QueryRouteResponse route = encoder(Optional.of(2), Optional.empty()).queryRoute(TOPIC, "", Caller.JAVA);
+        QueryRouteResponse route = encoder(Optional.of(2), Optional.empty()).queryRoute(TOPIC, "", GrpcClientType.JAVA);
 
         assertThat(route.getStatus().getCode()).isEqualTo(Code.OK);
         assertThat(route.getMessageQueuesList()).extracting(MessageQueue::getId).containsExactly(0, 1, 2);
@@ -73,7 +73,7 @@ final class RouteEncoderTest {
     @Test
     void nextQueuesAreAtOtherReplicasForCallersWithABrokerForEach() {
         List<MessageQueue> queues = encoder(Optional.of(2), Optional.empty())
-                .queryRoute(TOPIC, "", Caller.DOTNET)
+                .queryRoute(TOPIC, "", GrpcClientType.DOTNET)
                 .getMessageQueuesList();
 
         assertThat(queues).hasSize(9).doesNotHaveDuplicates();
@@ -85,19 +85,19 @@ final class RouteEncoderTest {
 
     @Test
     void routeOfMostCallersIsTheSameBytesWhoeverLeads() {
-        var without = encoder(Optional.empty(), Optional.empty()).queryRoute(TOPIC, "", Caller.JAVA);
+        var without = encoder(Optional.empty(), Optional.empty()).queryRoute(TOPIC, "", GrpcClientType.JAVA);
 
         for (int leader = 1; leader <= 3; leader++) {
             assertThat(encoder(Optional.of(leader), Optional.empty())
-                            .queryRoute(TOPIC, "", Caller.JAVA)
+                            .queryRoute(TOPIC, "", GrpcClientType.JAVA)
                             .toByteString())
                     .isEqualTo(without.toByteString());
         }
     }
 
     @ParameterizedTest
-    @EnumSource(Caller.class)
-    void assignmentIsAnyQueueOfTheGroupWithTheRoutesAddresses(Caller caller) {
+    @EnumSource(GrpcClientType.class)
+    void assignmentIsAnyQueueOfTheGroupWithTheRoutesAddresses(GrpcClientType caller) {
         RouteEncoder encoder = encoder(Optional.of(2), Optional.empty());
 
         QueryAssignmentResponse assignment = encoder.queryAssignment(TOPIC, "", caller);
@@ -116,9 +116,9 @@ final class RouteEncoderTest {
         RouteEncoder encoder = encoder(Optional.empty(), Optional.of(8));
         Resource unknown = Resource.newBuilder().setName("new").build();
 
-        assertThat(encoder.queryRoute(unknown, "", Caller.JAVA).getMessageQueuesCount())
+        assertThat(encoder.queryRoute(unknown, "", GrpcClientType.JAVA).getMessageQueuesCount())
                 .isEqualTo(8);
-        assertThat(encoder.queryAssignment(unknown, "", Caller.JAVA).getAssignmentsCount())
+        assertThat(encoder.queryAssignment(unknown, "", GrpcClientType.JAVA).getAssignmentsCount())
                 .isEqualTo(1);
     }
 
@@ -127,13 +127,14 @@ final class RouteEncoderTest {
         Resource unknown = Resource.newBuilder().setName("new").build();
         Resource retries = Resource.newBuilder().setName("%RETRY%g").build();
 
-        QueryRouteResponse off = encoder(Optional.empty(), Optional.empty()).queryRoute(unknown, "", Caller.JAVA);
+        QueryRouteResponse off =
+                encoder(Optional.empty(), Optional.empty()).queryRoute(unknown, "", GrpcClientType.JAVA);
 
         assertThat(off.getStatus().getCode()).isEqualTo(Code.TOPIC_NOT_FOUND);
         assertThat(off.getStatus().getMessage())
                 .contains("CODE: 17  DESC: No topic route info in name server for the topic: new");
         assertThat(encoder(Optional.empty(), Optional.of(8))
-                        .queryRoute(retries, "", Caller.JAVA)
+                        .queryRoute(retries, "", GrpcClientType.JAVA)
                         .getStatus()
                         .getCode())
                 .isEqualTo(Code.TOPIC_NOT_FOUND);
@@ -142,11 +143,11 @@ final class RouteEncoderTest {
     @Test
     void deadLettersCanBeAwaitedInEachGroupBeforeTheFirstOne() {
         RouteEncoder encoder = encoder(List.of(
-                new Group("g1", Optional.empty(), 7, Optional.of(1), List.of(replica(1)), Optional.of(8)),
-                new Group("g2", Optional.empty(), 7, Optional.of(2), List.of(replica(2)), Optional.empty())));
+                new BrokerGroup("g1", Optional.empty(), 7, Optional.of(1), List.of(replica(1)), Optional.of(8)),
+                new BrokerGroup("g2", Optional.empty(), 7, Optional.of(2), List.of(replica(2)), Optional.empty())));
         Resource letters = Resource.newBuilder().setName("%DLQ%billing").build();
 
-        QueryRouteResponse route = encoder.queryRoute(letters, "", Caller.GO);
+        QueryRouteResponse route = encoder.queryRoute(letters, "", GrpcClientType.GO);
 
         assertThat(route.getStatus().getCode()).isEqualTo(Code.OK);
         assertThat(route.getMessageQueuesList())
@@ -154,9 +155,9 @@ final class RouteEncoderTest {
                 .containsExactly("g1", "g2");
         assertThat(route.getMessageQueuesList())
                 .allMatch(queue -> queue.getId() == 0 && queue.getPermission() == Permission.READ);
-        assertThat(encoder.queryAssignment(letters, "", Caller.JAVA).getAssignmentsCount())
+        assertThat(encoder.queryAssignment(letters, "", GrpcClientType.JAVA).getAssignmentsCount())
                 .isEqualTo(2);
-        assertThat(encoder.queryRoute(Resource.newBuilder().setName("%DLQ%").build(), "", Caller.GO)
+        assertThat(encoder.queryRoute(Resource.newBuilder().setName("%DLQ%").build(), "", GrpcClientType.GO)
                         .getStatus()
                         .getCode())
                 .isEqualTo(Code.TOPIC_NOT_FOUND);
@@ -164,20 +165,22 @@ final class RouteEncoderTest {
 
     @Test
     void javaLooksUpANameWithAnUnderscoreItselfAndAgainForEachProcess() {
-        Endpoints first = endpointsOf("my_project_broker_1", 7, Caller.JAVA);
+        Endpoints first = endpointsOf("my_project_broker_1", 7, GrpcClientType.JAVA);
 
         // Its gRPC refuses such a host under the scheme for names.
         assertThat(first.getScheme()).isEqualTo(AddressScheme.IPv4);
         assertThat(first.getAddressesList())
                 .allMatch(address -> address.getHost().equals("my_project_broker_1"));
-        assertThat(endpointsOf("my_project_broker_1", 8, Caller.JAVA)).isNotEqualTo(first);
-        assertThat(endpointsOf("my_project_broker_1", 7, Caller.GO).getScheme()).isEqualTo(AddressScheme.DOMAIN_NAME);
-        assertThat(endpointsOf("broker-1", 7, Caller.JAVA).getScheme()).isEqualTo(AddressScheme.DOMAIN_NAME);
+        assertThat(endpointsOf("my_project_broker_1", 8, GrpcClientType.JAVA)).isNotEqualTo(first);
+        assertThat(endpointsOf("my_project_broker_1", 7, GrpcClientType.GO).getScheme())
+                .isEqualTo(AddressScheme.DOMAIN_NAME);
+        assertThat(endpointsOf("broker-1", 7, GrpcClientType.JAVA).getScheme()).isEqualTo(AddressScheme.DOMAIN_NAME);
     }
 
-    private static Endpoints endpointsOf(String host, long process, Caller caller) {
+    private static Endpoints endpointsOf(String host, long process, GrpcClientType caller) {
         Replica replica = new Replica(1, host, 10911, host + ":10913", true, process);
-        Group group = new Group("g1", Optional.empty(), 7, Optional.of(1), List.of(replica), Optional.of(8));
+        BrokerGroup group =
+                new BrokerGroup("g1", Optional.empty(), 7, Optional.of(1), List.of(replica), Optional.of(8));
         return encoder(List.of(group))
                 .queryRoute(TOPIC, "", caller)
                 .getMessageQueues(0)
@@ -185,15 +188,15 @@ final class RouteEncoderTest {
                 .getEndpoints();
     }
 
-    private static RouteEncoder encoder(List<Group> groups) {
+    private static RouteEncoder encoder(List<BrokerGroup> groups) {
         return new RouteEncoder(new RouteSource() {
             @Override
-            public List<Group> groups() {
+            public List<BrokerGroup> groups() {
                 return groups;
             }
 
             @Override
-            public List<Place> places(String topic) {
+            public List<TopicQueues> places(String topic) {
                 return List.of();
             }
         });
@@ -202,8 +205,8 @@ final class RouteEncoderTest {
     /** The official client in Java does not start if one broker of its route does not answer. */
     @Test
     void aGroupThatIsDownIsLeftOutWhereTheTopicHasQueuesElsewhere() {
-        Group up = group(Optional.of(1), Optional.empty());
-        Group down = new Group(
+        BrokerGroup up = group(Optional.of(1), Optional.empty());
+        BrokerGroup down = new BrokerGroup(
                 "g2",
                 Optional.empty(),
                 7,
@@ -211,55 +214,57 @@ final class RouteEncoderTest {
                 List.of(new Replica(1, "10.0.1.1", 10911, "10.0.1.1:10913", false)),
                 Optional.empty());
 
-        assertThat(groups(up, down, MessageType.NORMAL, Caller.JAVA)).containsExactly("g1");
-        assertThat(groups(down, down, MessageType.NORMAL, Caller.JAVA)).containsExactly("g2", "g2");
-        assertThat(groups(up, down, MessageType.NORMAL, Caller.ARGOSY)).containsExactly("g1", "g2");
+        assertThat(groups(up, down, MessageType.NORMAL, GrpcClientType.JAVA)).containsExactly("g1");
+        assertThat(groups(down, down, MessageType.NORMAL, GrpcClientType.JAVA)).containsExactly("g2", "g2");
+        assertThat(groups(up, down, MessageType.NORMAL, GrpcClientType.ARGOSY)).containsExactly("g1", "g2");
         // Another number of queues would send a message group elsewhere, ahead of what waits in the group that is down.
-        assertThat(groups(up, down, MessageType.FIFO, Caller.JAVA)).containsExactly("g1", "g2");
+        assertThat(groups(up, down, MessageType.FIFO, GrpcClientType.JAVA)).containsExactly("g1", "g2");
     }
 
     @Test
     void aGroupWithoutItsMajorityIsLeftOutAndOneThatElectsIsNot() {
-        Group up = single("g1", true, false);
+        BrokerGroup up = single("g1", true, false);
 
-        assertThat(groups(up, leaderless(1), MessageType.NORMAL, Caller.JAVA)).containsExactly("g1");
-        assertThat(groups(up, leaderless(2), MessageType.NORMAL, Caller.JAVA)).containsExactly("g1", "g2");
+        assertThat(groups(up, leaderless(1), MessageType.NORMAL, GrpcClientType.JAVA))
+                .containsExactly("g1");
+        assertThat(groups(up, leaderless(2), MessageType.NORMAL, GrpcClientType.JAVA))
+                .containsExactly("g1", "g2");
     }
 
-    private static Group leaderless(int connected) {
+    private static BrokerGroup leaderless(int connected) {
         List<Replica> replicas = IntStream.rangeClosed(1, 3)
                 .mapToObj(id -> new Replica(id, "10.0.1." + id, 10911, "admin", id <= connected))
                 .toList();
-        return new Group("g2", Optional.empty(), 7, Optional.empty(), replicas, Optional.empty());
+        return new BrokerGroup("g2", Optional.empty(), 7, Optional.empty(), replicas, Optional.empty());
     }
 
     @Test
     void routesListTheGroupsInTurnButForOurClientAndForMessagesInOrder() {
-        Group one = single("g1", true, false);
-        Group other = single("g2", true, false);
+        BrokerGroup one = single("g1", true, false);
+        BrokerGroup other = single("g2", true, false);
 
-        assertThat(queues(one, other, MessageType.NORMAL, Caller.DOTNET))
+        assertThat(queues(one, other, MessageType.NORMAL, GrpcClientType.DOTNET))
                 .extracting(queue -> queue.getBroker().getName() + " " + queue.getId())
                 .containsExactly("g1 0", "g2 0", "g1 1", "g2 1");
-        assertThat(queues(one, other, MessageType.NORMAL, Caller.ARGOSY))
+        assertThat(queues(one, other, MessageType.NORMAL, GrpcClientType.ARGOSY))
                 .extracting(MessageQueue::getId)
                 .containsExactly(0, 1, 0, 1);
-        assertThat(queues(one, other, MessageType.FIFO, Caller.JAVA))
+        assertThat(queues(one, other, MessageType.FIFO, GrpcClientType.JAVA))
                 .extracting(MessageQueue::getId)
                 .containsExactly(0, 1, 0, 1);
     }
 
     @Test
     void queuesOfAGroupThatIsLeavingAreReadOnlyForAsLongAsAnotherTakesTheMessages() {
-        Group leaving = single("g1", true, true);
+        BrokerGroup leaving = single("g1", true, true);
 
-        assertThat(queues(leaving, single("g2", true, false), MessageType.NORMAL, Caller.ARGOSY))
+        assertThat(queues(leaving, single("g2", true, false), MessageType.NORMAL, GrpcClientType.ARGOSY))
                 .extracting(MessageQueue::getPermission)
                 .containsExactly(Permission.READ, Permission.READ, Permission.READ_WRITE, Permission.READ_WRITE);
         assertThat(List.of(
-                        queues(leaving, single("g2", false, false), MessageType.NORMAL, Caller.JAVA),
-                        queues(leaving, single("g2", true, true), MessageType.NORMAL, Caller.JAVA),
-                        queues(leaving, single("g2", true, false), MessageType.FIFO, Caller.JAVA)))
+                        queues(leaving, single("g2", false, false), MessageType.NORMAL, GrpcClientType.JAVA),
+                        queues(leaving, single("g2", true, true), MessageType.NORMAL, GrpcClientType.JAVA),
+                        queues(leaving, single("g2", true, false), MessageType.FIFO, GrpcClientType.JAVA)))
                 .allSatisfy(queues -> assertThat(queues)
                         .extracting(MessageQueue::getPermission)
                         .containsOnly(Permission.READ_WRITE));
@@ -274,38 +279,40 @@ final class RouteEncoderTest {
                 single("g4", true, false)));
 
         assertThat(IntStream.range(0, 40)
-                        .mapToObj(number -> encoder.places("t" + number, Caller.JAVA))
+                        .mapToObj(number -> encoder.places("t" + number, GrpcClientType.JAVA))
                         .map(places -> places.get(0).group().name())
                         .distinct())
                 .containsExactlyInAnyOrder("g3", "g4");
     }
 
-    private static Group single(String name, boolean connected, boolean leaving) {
+    private static BrokerGroup single(String name, boolean connected, boolean leaving) {
         Replica replica = new Replica(1, name, 10911, name + ":10913", connected);
-        return new Group(name, Optional.empty(), 7, Optional.of(1), List.of(replica), Optional.of(8), leaving);
+        return new BrokerGroup(name, Optional.empty(), 7, Optional.of(1), List.of(replica), Optional.of(8), leaving);
     }
 
-    private static List<MessageQueue> queues(Group first, Group second, MessageType type, Caller caller) {
+    private static List<MessageQueue> queues(
+            BrokerGroup first, BrokerGroup second, MessageType type, GrpcClientType caller) {
         return route(first, second, 2, type, caller);
     }
 
-    private static List<String> groups(Group first, Group second, MessageType type, Caller caller) {
+    private static List<String> groups(BrokerGroup first, BrokerGroup second, MessageType type, GrpcClientType caller) {
         return route(first, second, 1, type, caller).stream()
                 .map(queue -> queue.getBroker().getName())
                 .toList();
     }
 
-    private static List<MessageQueue> route(Group first, Group second, int queues, MessageType type, Caller caller) {
+    private static List<MessageQueue> route(
+            BrokerGroup first, BrokerGroup second, int queues, MessageType type, GrpcClientType caller) {
         RouteEncoder encoder = new RouteEncoder(new RouteSource() {
             @Override
-            public List<Group> groups() {
+            public List<BrokerGroup> groups() {
                 return List.of(first, second);
             }
 
             @Override
-            public List<Place> places(String topic) {
+            public List<TopicQueues> places(String topic) {
                 return groups().stream()
-                        .map(group -> new Place(group, queues, List.of(type)))
+                        .map(group -> new TopicQueues(group, queues, List.of(type)))
                         .toList();
             }
         });

@@ -24,27 +24,27 @@ final class CertificateWarningsTest {
     @TempDir
     private Path folder;
 
-    private Authority authority;
+    private CertificateAuthority authority;
     private Path trusted;
 
     @BeforeEach
     void makeAuthority() throws Exception {
-        authority = Authority.create("authority", Instant.now(), YEAR, RANDOM);
-        trusted = Files.writeString(folder.resolve("authority.pem"), PemText.of(authority.certificate()));
+        authority = CertificateAuthority.create("authority", Instant.now(), YEAR, RANDOM);
+        trusted = Files.writeString(folder.resolve("authority.pem"), PemCodec.of(authority.certificate()));
     }
 
-    private PemFiles write(Authority.Issued issued) throws IOException, GeneralSecurityException {
+    private PemFiles write(CertificateAuthority.IssuedCertificate issued) throws IOException, GeneralSecurityException {
         return new PemFiles(
-                Files.writeString(folder.resolve("server.pem"), PemText.of(issued.certificate())),
-                Files.writeString(folder.resolve("server.key"), PemText.of(issued.key())));
+                Files.writeString(folder.resolve("server.pem"), PemCodec.of(issued.certificate())),
+                Files.writeString(folder.resolve("server.key"), PemCodec.of(issued.key())));
     }
 
-    private PemFiles signedBy(Authority signer) throws IOException, GeneralSecurityException {
+    private PemFiles signedBy(CertificateAuthority signer) throws IOException, GeneralSecurityException {
         return write(signer.forServer("broker-1", Instant.now(), YEAR, RANDOM));
     }
 
-    private Encryption forPeers(PemFiles own) {
-        return new Encryption(
+    private ServerTlsConfig forPeers(PemFiles own) {
+        return new ServerTlsConfig(
                 Optional.empty(),
                 Optional.empty(),
                 TlsUse.PREFERRED,
@@ -58,7 +58,7 @@ final class CertificateWarningsTest {
 
         assertThat(forPeers(own).warnings(List.of("broker-1", "127.0.0.1"), List.of()))
                 .isEmpty();
-        assertThat(new Encryption(Optional.of(own), TlsUse.REQUIRED).warnings(List.of(), List.of("broker-1")))
+        assertThat(new ServerTlsConfig(Optional.of(own), TlsUse.REQUIRED).warnings(List.of(), List.of("broker-1")))
                 .isEmpty();
     }
 
@@ -71,7 +71,7 @@ final class CertificateWarningsTest {
                         address -> assertThat(address)
                                 .contains("server.pem (peer.tlsCertificate)", "reach this one at 10.0.0.7,"),
                         name -> assertThat(name).contains("reach this one at broker-2,"));
-        assertThat(new Encryption(Optional.of(own), TlsUse.REQUIRED).warnings(List.of(), List.of("broker-2")))
+        assertThat(new ServerTlsConfig(Optional.of(own), TlsUse.REQUIRED).warnings(List.of(), List.of("broker-2")))
                 .singleElement()
                 .asString()
                 .contains("clients", "server.pem (client.tlsCertificate) at broker-2");
@@ -79,7 +79,7 @@ final class CertificateWarningsTest {
 
     @Test
     void certificateOfAnotherAuthorityIsSaidOnce() throws Exception {
-        PemFiles own = signedBy(Authority.create("authority", Instant.now(), YEAR, RANDOM));
+        PemFiles own = signedBy(CertificateAuthority.create("authority", Instant.now(), YEAR, RANDOM));
 
         assertThat(forPeers(own).warnings(List.of("broker-1", "broker-2"), List.of()))
                 .singleElement()

@@ -39,7 +39,7 @@ public final class ArgosyBenchmarkDriver implements BenchmarkDriver {
     private static final long ROUTES_AGAIN_MILLIS = 200;
 
     /** The timeout of metadata requests. Sends and receives use the client's default timeout. */
-    private static final Duration PATIENCE = Duration.ofSeconds(20);
+    private static final Duration METADATA_TIMEOUT = Duration.ofSeconds(20);
 
     private DriverSettings settings = DriverSettings.DEFAULT;
     private List<Connection> connections = List.of();
@@ -99,7 +99,7 @@ public final class ArgosyBenchmarkDriver implements BenchmarkDriver {
             Map<String, Integer> queuesByTopic = new LinkedHashMap<>();
             topicInfos.forEach(topic -> queuesByTopic.put(topic.getTopic(), topic.getPartitions()));
             if (settings.secretFile().isEmpty()) {
-                Map<String, Integer> others = otherThan(queuesByTopic);
+                Map<String, Integer> others = mismatches(queuesByTopic);
                 if (!others.isEmpty()) {
                     throw new IllegalStateException("without secretFile the servers create topics, with "
                             + others.values().iterator().next() + " queues, and the workload wants "
@@ -115,7 +115,7 @@ public final class ArgosyBenchmarkDriver implements BenchmarkDriver {
     }
 
     private void create(Map<String, Integer> queuesByTopic) throws Exception {
-        try (ArgosyClient client = asking();
+        try (ArgosyClient client = metadataClient();
                 ArgosyAdmin admin = new ArgosyAdmin(client, Path.of(settings.secretFile()))) {
             admin.createTopics(queuesByTopic);
         }
@@ -123,7 +123,7 @@ public final class ArgosyBenchmarkDriver implements BenchmarkDriver {
 
     private void awaitRoutes(Map<String, Integer> queuesByTopic) throws InterruptedException {
         long deadlineNanos = System.nanoTime() + ROUTES_MAX.toNanos();
-        Map<String, Integer> wrong = otherThan(queuesByTopic);
+        Map<String, Integer> wrong = mismatches(queuesByTopic);
         while (!wrong.isEmpty()) {
             if (System.nanoTime() - deadlineNanos >= 0) {
                 throw new IllegalStateException("topics were created, but after " + ROUTES_MAX.toSeconds()
@@ -131,7 +131,7 @@ public final class ArgosyBenchmarkDriver implements BenchmarkDriver {
             }
             TimeUnit.MILLISECONDS.sleep(ROUTES_AGAIN_MILLIS);
             queuesByTopic.keySet().retainAll(wrong.keySet());
-            wrong = otherThan(queuesByTopic);
+            wrong = mismatches(queuesByTopic);
         }
     }
 
@@ -139,9 +139,9 @@ public final class ArgosyBenchmarkDriver implements BenchmarkDriver {
      * Returns the topics whose route has a different queue count, with that count. Uses a new client, because clients
      * cache routes.
      */
-    private Map<String, Integer> otherThan(Map<String, Integer> queuesByTopic) {
+    private Map<String, Integer> mismatches(Map<String, Integer> queuesByTopic) {
         Map<String, Integer> wrong = new LinkedHashMap<>();
-        try (ArgosyClient client = asking()) {
+        try (ArgosyClient client = metadataClient()) {
             queuesByTopic.forEach((topic, queues) -> {
                 int seen = client.queues(topic).size();
                 if (seen != queues) {
@@ -152,10 +152,10 @@ public final class ArgosyBenchmarkDriver implements BenchmarkDriver {
         return wrong;
     }
 
-    private ArgosyClient asking() {
+    private ArgosyClient metadataClient() {
         return ArgosyClient.builder()
                 .endpoints(settings.endpoints())
-                .requestTimeout(PATIENCE)
+                .requestTimeout(METADATA_TIMEOUT)
                 .build();
     }
 

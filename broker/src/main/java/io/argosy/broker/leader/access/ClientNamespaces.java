@@ -1,8 +1,8 @@
 package io.argosy.broker.leader.access;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.argosy.broker.state.command.ReplaceSettings;
-import io.argosy.broker.state.settings.SharedSettings;
+import io.argosy.broker.state.command.ReplaceClusterSettings;
+import io.argosy.broker.state.settings.ClusterSettingsApplier;
 import io.argosy.proto.v1.AccessMode;
 import io.argosy.proto.v1.ClusterSettings;
 import io.argosy.proto.v1.SeparateNamespaces;
@@ -20,16 +20,16 @@ public final class ClientNamespaces implements Supplier<Namespaces> {
 
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
     private volatile Namespaces namespaces = Namespaces.NONE;
-    private volatile SeparateNamespaces told =
+    private volatile SeparateNamespaces toProto =
             SeparateNamespaces.newBuilder().setNone(true).build();
 
     /** Loads the namespaces from the cluster settings, now and after every change. */
-    public void follow(SharedSettings settings) {
+    public void follow(ClusterSettingsApplier settings) {
         settings.onChange(() -> settings.current().ifPresent(this::learn));
         settings.current().ifPresent(this::learn);
     }
 
-    private void learn(ReplaceSettings settings) {
+    private void learn(ReplaceClusterSettings settings) {
         ClusterSettings content;
         try {
             content = ClusterSettings.parseFrom(settings.content());
@@ -39,8 +39,9 @@ public final class ClientNamespaces implements Supplier<Namespaces> {
         }
         List<String> names = content.getNamespacesList();
         boolean accessOn = content.getAccess() == AccessMode.ACCESS_MODE_ON;
-        boolean changed = told.getNone() || !names.equals(told.getNamesList()) || accessOn != told.getAccessOn();
-        told = SeparateNamespaces.newBuilder()
+        boolean changed =
+                toProto.getNone() || !names.equals(toProto.getNamesList()) || accessOn != toProto.getAccessOn();
+        toProto = SeparateNamespaces.newBuilder()
                 .setEra(settings.version().era())
                 .setVersion(settings.version().version())
                 .addAllNames(names)
@@ -67,7 +68,7 @@ public final class ClientNamespaces implements Supplier<Namespaces> {
      * Returns the namespaces as reported to name servers, including whether access control is on and whether any
      * cluster settings exist.
      */
-    public SeparateNamespaces told() {
-        return told;
+    public SeparateNamespaces toProto() {
+        return toProto;
     }
 }

@@ -28,11 +28,11 @@ public final class PushLeases {
     /** The time that a consumer has left to acknowledge a message whose response may be lost. */
     static final Duration SHORTENED = Duration.ofSeconds(30);
 
-    private final HeldMessages held;
-    private final HeldIndex index;
-    private final ConsumersAtWork consumers;
+    private final LeaseTable held;
+    private final LeaseIndex index;
+    private final ConsumerCrashTracker consumers;
 
-    PushLeases(HeldMessages held, HeldIndex index, ConsumersAtWork consumers) {
+    PushLeases(LeaseTable held, LeaseIndex index, ConsumerCrashTracker consumers) {
         this.held = held;
         this.index = index;
         this.consumers = consumers;
@@ -45,24 +45,24 @@ public final class PushLeases {
      * @return false if the lease has ended
      */
     public boolean renew(ReceiptHandle handle, String clientId, long nowMillis) {
-        if (!handle.autoRenew() || !held.isOfThis(handle)) {
+        if (!handle.autoRenew() || !held.owns(handle)) {
             return false;
         }
-        held.follow(nowMillis);
+        held.followClock(nowMillis);
         long untilMillis = nowMillis + LeaseRenewal.LEASE.toMillis();
-        Optional<Delivery> known = held.find(handle.queueId(), handle.offset())
+        Optional<UnackedMessage> known = held.find(handle.queueId(), handle.offset())
                 .filter(delivery -> delivery.lease.handleNonce() == handle.nonce());
         if (known.isPresent()) {
-            Delivery delivery = known.get();
-            boolean inFlight = delivery.state == Delivery.State.OUT
+            UnackedMessage delivery = known.get();
+            boolean inFlight = delivery.state == UnackedMessage.State.OUT
                     && !delivery.lease.clientId().isEmpty();
             if (inFlight) {
-                delivery.doubted = false;
+                delivery.maybeLost = false;
                 held.lease(delivery, delivery.lease.renewed(untilMillis));
             }
             return inFlight;
         }
-        if (held.judge(handle, nowMillis) != HeldMessages.Verdict.VALID) {
+        if (held.validate(handle, nowMillis) != LeaseTable.HandleStatus.VALID) {
             return false;
         }
         // An earlier leader delivered the message and failed before the lease reached the log.
@@ -74,21 +74,21 @@ public final class PushLeases {
     /** Confirms the leases that have been unconfirmed for long enough. Call it every few seconds. */
     void confirmOld() {
         long nowNanos = consumers.nanoTime();
-        index.inTheirTime(known -> known.lease.isUnconfirmed() && nowNanos - known.heardNanos >= UNCONFIRMED.toNanos())
+        index.unexpired(known -> known.lease.isUnconfirmed() && nowNanos - known.leasedNanos >= UNCONFIRMED.toNanos())
                 .forEach(known -> held.lease(known, known.lease.confirmed()));
     }
 
     /** Returns the delivery time of each unconfirmed lease by its nonce. The log does not store these times. */
     Map<Long, Long> deliveryNanos() {
-        return index.inTheirTime(known -> known.lease.isUnconfirmed()).stream()
-                .collect(Collectors.toMap(known -> known.lease.handleNonce(), known -> known.heardNanos, Math::max));
+        return index.unexpired(known -> known.lease.isUnconfirmed()).stream()
+                .collect(Collectors.toMap(known -> known.lease.handleNonce(), known -> known.leasedNanos, Math::max));
     }
 
     /** Restores the {@link #deliveryNanos} of the same subscription, which was closed earlier in this term. */
     void restoreDeliveryNanos(Map<Long, Long> nanosByNonce) {
-        index.inTheirTime(known -> known.lease.isUnconfirmed())
+        index.unexpired(known -> known.lease.isUnconfirmed())
                 .forEach(known ->
-                        known.heardNanos = nanosByNonce.getOrDefault(known.lease.handleNonce(), known.heardNanos));
+                        known.leasedNanos = nanosByNonce.getOrDefault(known.lease.handleNonce(), known.leasedNanos));
         confirmOld();
     }
 
@@ -102,16 +102,16 @@ public final class PushLeases {
         if (ago.isEmpty() || !index.hasAutoRenewing(clientId)) {
             return false;
         }
-        held.follow(nowMillis);
-        index.inTheirTime(known ->
+        held.followClock(nowMillis);
+        index.unexpired(known ->
                         known.lease.isUnconfirmed() && known.lease.clientId().equals(clientId))
                 .forEach(known -> shorten(known, nowMillis - ago.get().toMillis()));
         return true;
     }
 
     /** Shortens the leases of messages that did not fit into the response to a retried request. */
-    public void leftOut(HandOut.Slice slice, long nowMillis) {
-        held.follow(nowMillis);
+    public void leftOut(LeasedBatch.LeasedRange slice, long nowMillis) {
+        held.followClock(nowMillis);
         held.of(slice).stream()
                 .filter(known -> known.lease.isUnconfirmed())
                 .forEach(known -> shorten(known, nowMillis));
@@ -125,7 +125,7 @@ public final class PushLeases {
      * @param graceEndMillis the time until which renewable leases last at least
      */
     void takeOver(long beganMillis, long graceEndMillis) {
-        for (Delivery known : index.inTheirTime(each -> !consumers.isOfThisTerm(each.lease))) {
+        for (UnackedMessage known : index.unexpired(each -> !consumers.isOfThisTerm(each.lease))) {
             if (known.lease.isUnconfirmed()) {
                 shorten(known, beganMillis);
             }
@@ -137,14 +137,14 @@ public final class PushLeases {
 
     /** Extends renewable leases by time that a test skips, in which their consumers would have renewed them. */
     void skipTime(Duration time) {
-        index.inTheirTime(known -> known.lease.kind() == Lease.Kind.RENEWABLE)
+        index.unexpired(known -> known.lease.kind() == Lease.Kind.RENEWABLE)
                 .forEach(known ->
                         held.lease(known, known.lease.visibleAt(known.lease.visibleAtMillis() + time.toMillis())));
     }
 
-    private void shorten(Delivery delivery, long fromMillis) {
+    private void shorten(UnackedMessage delivery, long fromMillis) {
         long untilMillis = fromMillis + SHORTENED.toMillis();
-        delivery.doubted = true;
+        delivery.maybeLost = true;
         if (delivery.lease.visibleAtMillis() > untilMillis) {
             held.lease(delivery, delivery.lease.visibleAt(untilMillis));
         }

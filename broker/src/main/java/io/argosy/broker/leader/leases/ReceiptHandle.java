@@ -1,8 +1,8 @@
 package io.argosy.broker.leader.leases;
 
+import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.group.Lease;
-import io.argosy.broker.state.group.QueueRef;
-import io.argosy.wire.route.HandleOrigin;
+import io.argosy.wire.route.HandleBrokerGroupParser;
 import java.nio.ByteBuffer;
 import java.util.Base64;
 import java.util.Optional;
@@ -46,7 +46,7 @@ public record ReceiptHandle(
 
     private static final int TIME_BITS = 44;
 
-    public static ReceiptHandle of(QueueRef queue, long groupHash, long offset, Lease lease) {
+    public static ReceiptHandle of(GroupQueueKey queue, long groupHash, long offset, Lease lease) {
         return new ReceiptHandle(
                 groupHash,
                 queue.topicId(),
@@ -58,7 +58,7 @@ public record ReceiptHandle(
                 lease.autoRenew());
     }
 
-    /** @param brokerGroup the issuing broker group, as returned by {@link HandleOrigin#mark} */
+    /** @param brokerGroup the issuing broker group, as returned by {@link HandleBrokerGroupParser#mark} */
     public String encode(int brokerGroup) {
         ByteBuffer bytes = ByteBuffer.allocate(SIZE_BYTES)
                 .put(VERSION)

@@ -11,10 +11,10 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 public final class ResponsesInFlight {
 
-    private final Map<Long, HandOut> byAttemptKey = new ConcurrentHashMap<>();
+    private final Map<Long, LeasedBatch> byAttemptKey = new ConcurrentHashMap<>();
 
     /** Records a response. It replaces an earlier response to the same attempt id. */
-    public void add(HandOut response) {
+    public void add(LeasedBatch response) {
         if (response.attemptKey() != 0) {
             byAttemptKey.put(response.attemptKey(), response);
         }
@@ -25,7 +25,7 @@ public final class ResponsesInFlight {
      *
      * @return whether no other response has carried the same leases, so that they can be undone
      */
-    public boolean remove(HandOut response) {
+    public boolean remove(LeasedBatch response) {
         boolean newest = response.attemptKey() == 0 || byAttemptKey.remove(response.attemptKey(), response);
         return newest && !response.repeated();
     }

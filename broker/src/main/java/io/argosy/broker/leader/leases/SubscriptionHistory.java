@@ -5,12 +5,12 @@ import java.util.Map;
 
 /**
  * The state of a subscription that lasts for the leader's whole term. A seek or a change of the topic replaces the
- * {@link Subscription} itself.
+ * {@link SubscriptionDispatcher} itself.
  */
 final class SubscriptionHistory {
 
     /** The backoff, whose status any thread can read. Only the event loop uses the other fields. */
-    final Outage outage;
+    final FailureBackoff backoff;
 
     /** The {@link PushLeases#deliveryNanos} at the time when the subscription was suspended; empty once it is open. */
     final Map<Long, Long> deliveryNanos = new HashMap<>();
@@ -18,7 +18,7 @@ final class SubscriptionHistory {
     /** Whether this leader has adjusted the leases from earlier terms. */
     boolean takenOver;
 
-    SubscriptionHistory(Outage outage) {
-        this.outage = outage;
+    SubscriptionHistory(FailureBackoff backoff) {
+        this.backoff = backoff;
     }
 }

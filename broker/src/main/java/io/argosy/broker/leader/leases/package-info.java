@@ -22,7 +22,7 @@
  * number of attempts. While all messages of a consumer group fail, {@link Outage} counts no attempt and limits
  * deliveries to occasional trials.
  *
- * <p>The same state exists twice. {@link io.argosy.broker.state.group.AppliedProgress} is the applied state, which the
+ * <p>The same state exists twice. {@link io.argosy.broker.state.group.ConsumerGroupTable} is the applied state, which the
  * applier thread of every replica maintains. {@link HeldMessages} is the leader's view, which the event loop owns and
  * discards when the term ends. The same progress changes update both. {@link ChangeProposer} replicates these in the
  * order of the leader's decisions, with one entry in flight.

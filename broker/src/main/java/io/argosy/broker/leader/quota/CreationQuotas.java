@@ -2,17 +2,17 @@ package io.argosy.broker.leader.quota;
 
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.Caller;
-import io.argosy.broker.leader.access.ClientRights;
-import io.argosy.broker.leader.core.Access;
-import io.argosy.broker.state.group.AppliedProgress;
+import io.argosy.broker.leader.access.ClientAuthorizer;
+import io.argosy.broker.leader.core.ResourceAuthorizer;
+import io.argosy.broker.state.group.ConsumerGroupTable;
+import io.argosy.broker.state.topic.TopicCatalog;
 import io.argosy.broker.state.topic.TopicView;
-import io.argosy.broker.state.topic.Topics;
+import io.argosy.wire.access.AccessPermission;
+import io.argosy.wire.access.AccessPermission.Action;
+import io.argosy.wire.access.AccessPermission.Resource;
 import io.argosy.wire.access.AccessTable;
-import io.argosy.wire.access.Identity;
+import io.argosy.wire.access.AuthenticationResult;
 import io.argosy.wire.access.Quota;
-import io.argosy.wire.access.Right;
-import io.argosy.wire.access.Right.Action;
-import io.argosy.wire.access.Right.Resource;
 import io.argosy.wire.name.ResourceNames;
 import java.util.Optional;
 import java.util.Set;
@@ -27,26 +27,30 @@ import java.util.stream.Stream;
  * count as their consumer group. Any thread.
  */
 public record CreationQuotas(
-        ClientRights rights, UserQuotas quotas, Topics topics, AppliedProgress groups, LongSupplier nanoClock)
-        implements Access {
+        ClientAuthorizer rights,
+        UserQuotaRegistry quotas,
+        TopicCatalog topics,
+        ConsumerGroupTable groups,
+        LongSupplier nanoClock)
+        implements ResourceAuthorizer {
 
     @Override
-    public boolean may(Caller caller, Action action, Resource resource, String name) {
-        return rights.may(caller, action, resource, name);
+    public boolean allows(Caller caller, Action action, Resource resource, String name) {
+        return rights.allows(caller, action, resource, name);
     }
 
     @Override
-    public BrokerError refusal(Caller caller, Right missing) {
-        return rights.refusal(caller, missing);
+    public BrokerError denial(Caller caller, AccessPermission missing) {
+        return rights.denial(caller, missing);
     }
 
     @Override
-    public Optional<BrokerError> reserve(Supplier<Identity> identity, Resource resource, String name) {
+    public Optional<BrokerError> reserve(Supplier<AuthenticationResult> identity, Resource resource, String name) {
         Optional<UserQuota> own = quotas.of(identity);
         if (own.isEmpty()) {
             return Optional.empty();
         }
-        Right counted = countedAs(resource, name);
+        AccessPermission counted = countedAs(resource, name);
         boolean isTopic = counted.resource() == Resource.TOPIC;
         Quota quota = isTopic ? Quota.TOPICS : Quota.GROUPS;
         long limit = own.get().limit(quota);
@@ -59,19 +63,19 @@ public record CreationQuotas(
         return fits || !isNew(counted)
                 ? Optional.empty()
                 : Optional.of(
-                        own.get().refuseCreation(quota, (isTopic ? "topic " : "consumer group ") + counted.name()));
+                        own.get().rejectCreation(quota, (isTopic ? "topic " : "consumer group ") + counted.name()));
     }
 
     /** Permissions map retry and dead-letter topics to their consumer group, and so do quotas. */
-    private static Right countedAs(Resource resource, String name) {
-        return Right.to(Action.MANAGE, resource, name);
+    private static AccessPermission countedAs(Resource resource, String name) {
+        return AccessPermission.to(Action.MANAGE, resource, name);
     }
 
     /**
      * Returns whether the resource would be created. An invalid name does not count, because validation rejects it
      * later with a specific error.
      */
-    private boolean isNew(Right counted) {
+    private boolean isNew(AccessPermission counted) {
         return counted.resource() == Resource.TOPIC ? isNewTopic(counted.name()) : isNewGroup(counted.name());
     }
 
@@ -94,9 +98,9 @@ public record CreationQuotas(
                         topics.all().stream().map(TopicView::name).map(name -> countedAs(Resource.TOPIC, name)),
                         groups.groups().stream().map(name -> countedAs(Resource.GROUP, name)))
                 .filter(manage -> manage.resource() == resource)
-                .filter(manage ->
-                        table.allows(user, manage) || table.allows(user, Right.to(use, resource, manage.name())))
-                .map(Right::name)
+                .filter(manage -> table.allows(user, manage)
+                        || table.allows(user, AccessPermission.to(use, resource, manage.name())))
+                .map(AccessPermission::name)
                 .collect(Collectors.toSet());
     }
 }

@@ -10,5 +10,5 @@ public interface QuotaMeter {
     Counts of(String user, Quota quota);
 
     /** The actions that increment the counters of throttled and rejected requests. */
-    record Counts(Runnable slowed, Runnable refused) {}
+    record Counts(Runnable throttled, Runnable rejected) {}
 }

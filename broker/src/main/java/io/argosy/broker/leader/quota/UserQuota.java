@@ -17,7 +17,7 @@ public final class UserQuota {
 
     private final String user;
     private final Map<Quota, Long> limits;
-    private final Map<Quota, Rate> rates = new EnumMap<>(Quota.class);
+    private final Map<Quota, QuotaTokenBucket> rates = new EnumMap<>(Quota.class);
     private final Map<Quota, Counts> counts = new EnumMap<>(Quota.class);
 
     /** The total size of the user's throttled requests that wait on this replica. */
@@ -26,11 +26,11 @@ public final class UserQuota {
     /** The user's connections to this broker. Guarded by itself. */
     private final Set<ClientConnection> connections = new HashSet<>();
 
-    private final CountedNames topics = new CountedNames();
-    private final CountedNames groups = new CountedNames();
+    private final CreationQuotaCounter topics = new CreationQuotaCounter();
+    private final CreationQuotaCounter groups = new CreationQuotaCounter();
 
     /** An exhausted quota and the time until it allows traffic again. */
-    public record UsedUp(Quota quota, long nanos) {}
+    public record Exhaustion(Quota quota, long nanos) {}
 
     /** @param limits the limit of each quota that is set for the user */
     UserQuota(String user, Map<Quota, Long> limits, QuotaMeter meter, long nowNanos) {
@@ -39,7 +39,7 @@ public final class UserQuota {
         limits.forEach((quota, limit) -> {
             counts.put(quota, meter.of(user, quota));
             if (quota.isRate()) {
-                rates.put(quota, new Rate(limit, nowNanos));
+                rates.put(quota, new QuotaTokenBucket(limit, nowNanos));
             }
         });
     }
@@ -54,13 +54,13 @@ public final class UserQuota {
     }
 
     /** Returns the names that count toward {@link Quota#TOPICS} or {@link Quota#GROUPS}. */
-    CountedNames names(Quota quota) {
+    CreationQuotaCounter names(Quota quota) {
         return quota == Quota.TOPICS ? topics : groups;
     }
 
-    /** Rejects a new topic or consumer group. A retry does not help, so the status differs from {@link #refuse}. */
-    BrokerError refuseCreation(Quota quota, String what) {
-        count(quota).refused().run();
+    /** Rejects a new topic or consumer group. A retry does not help, so the status differs from {@link #reject}. */
+    BrokerError rejectCreation(Quota quota, String what) {
+        count(quota).rejected().run();
         return new BrokerError(
                 ErrorCode.FORBIDDEN,
                 what + " cannot be created: user '" + user + "' has reached its quota " + quota.text(limit(quota))
@@ -69,36 +69,38 @@ public final class UserQuota {
     }
 
     /** Returns the exhausted rate quota with the longest wait; empty if messages may pass now. */
-    public Optional<UsedUp> usedUp(Direction direction, long nowNanos) {
+    public Optional<Exhaustion> exhausted(TrafficDirection direction, long nowNanos) {
         long bytes = waitNanos(direction.bytes, nowNanos);
         long messages = waitNanos(direction.messages, nowNanos);
         if (bytes == 0 && messages == 0) {
             return Optional.empty();
         }
         return Optional.of(
-                bytes > messages ? new UsedUp(direction.bytes, bytes) : new UsedUp(direction.messages, messages));
+                bytes > messages
+                        ? new Exhaustion(direction.bytes, bytes)
+                        : new Exhaustion(direction.messages, messages));
     }
 
     /** Returns the exhausted quota for a stream, checking the connection quota before the rate quotas. */
-    public Optional<UsedUp> usedUp(Direction direction, ClientConnection connection, long nowNanos) {
+    public Optional<Exhaustion> exhausted(TrafficDirection direction, ClientConnection connection, long nowNanos) {
         return admits(connection)
-                ? usedUp(direction, nowNanos)
-                : Optional.of(new UsedUp(Quota.CONNECTIONS, UserQuotas.PATIENCE_NANOS));
+                ? exhausted(direction, nowNanos)
+                : Optional.of(new Exhaustion(Quota.CONNECTIONS, UserQuotaRegistry.REJECT_DELAY_NANOS));
     }
 
     private long waitNanos(Quota quota, long nowNanos) {
-        Rate rate = rates.get(quota);
+        QuotaTokenBucket rate = rates.get(quota);
         return rate == null ? 0 : rate.waitNanos(nowNanos);
     }
 
     /** Charges traffic to the rate quotas, which may delay later requests. */
-    public void take(Direction direction, long messages, long bytes, long nowNanos) {
+    public void take(TrafficDirection direction, long messages, long bytes, long nowNanos) {
         take(direction.messages, messages, nowNanos);
         take(direction.bytes, bytes, nowNanos);
     }
 
     private void take(Quota quota, long amount, long nowNanos) {
-        Rate rate = rates.get(quota);
+        QuotaTokenBucket rate = rates.get(quota);
         if (rate != null) {
             rate.take(amount, nowNanos);
         }
@@ -150,13 +152,13 @@ public final class UserQuota {
     }
 
     /** Counts a request that the quota has delayed. */
-    public void slowed(Quota quota) {
-        count(quota).slowed().run();
+    public void throttled(Quota quota) {
+        count(quota).throttled().run();
     }
 
     /** Counts a request that the quota has rejected, and returns its error. */
-    public BrokerError refuse(Quota quota) {
-        count(quota).refused().run();
+    public BrokerError reject(Quota quota) {
+        count(quota).rejected().run();
         return new BrokerError(
                 ErrorCode.TOO_MANY_REQUESTS,
                 "user '" + user + "' " + Quota.USED_UP + " " + quota.text(limits.getOrDefault(quota, 0L))

@@ -26,18 +26,18 @@ final class GroupMembership {
     /** Subscriptions are compared in pairs. A group with more distinct subscriptions is one set. */
     static final int SUBSCRIPTIONS_MAX = 16;
 
-    private final List<Member> members;
+    private final List<RemotingGroupMember> members;
     private final List<MemberSet> sets;
     private final Set<String> topics = new HashSet<>();
     private final Map<String, String> idOfClient = new HashMap<>();
     private final Map<String, MemberSet> setOfId = new HashMap<>();
 
-    GroupMembership(Collection<Member> connections) {
+    GroupMembership(Collection<RemotingGroupMember> connections) {
         members = connections.stream()
-                .sorted(Comparator.comparing(Member::id).thenComparing(Member::address))
+                .sorted(Comparator.comparing(RemotingGroupMember::id).thenComparing(RemotingGroupMember::address))
                 .toList();
         Map<MemberSubscription, List<String>> subscribers = new LinkedHashMap<>();
-        for (Member member : members) {
+        for (RemotingGroupMember member : members) {
             topics.addAll(member.subscription().filters().keySet());
             if (!member.isAssumed()) {
                 idOfClient.put(member.client(), member.id());
@@ -83,7 +83,7 @@ final class GroupMembership {
     }
 
     /** Returns all connections, sorted by member id. */
-    List<Member> members() {
+    List<RemotingGroupMember> members() {
         return members;
     }
 

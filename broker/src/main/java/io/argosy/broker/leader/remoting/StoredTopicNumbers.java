@@ -2,12 +2,13 @@ package io.argosy.broker.leader.remoting;
 
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.feature.FeatureLevel;
+import io.argosy.broker.state.topic.TopicCatalog;
 import io.argosy.broker.state.topic.TopicView;
-import io.argosy.broker.state.topic.Topics;
 import java.util.Optional;
 
 /** The numbers of the topics that this replica has applied, for offset IDs. */
-public record StoredTopicNumbers(String brokerGroup, Topics topics, FeatureLevel features) implements TopicNumbers {
+public record StoredTopicNumbers(String brokerGroup, TopicCatalog topics, FeatureLevel features)
+        implements TopicNumbers {
 
     @Override
     public boolean areEnabled() {

@@ -1,6 +1,6 @@
 package io.argosy.broker.leader.remoting;
 
-import io.argosy.wire.route.HandleOrigin;
+import io.argosy.wire.route.HandleBrokerGroupParser;
 import java.util.Optional;
 
 /**
@@ -36,6 +36,6 @@ public interface TopicNumbers {
     }
 
     private static int shift(String brokerGroup) {
-        return (int) Long.remainderUnsigned(HandleOrigin.hashOf(brokerGroup), MAX);
+        return (int) Long.remainderUnsigned(HandleBrokerGroupParser.hashOf(brokerGroup), MAX);
     }
 }

@@ -1,7 +1,7 @@
 package io.argosy.broker.leader.retention;
 
 import io.argosy.broker.state.topic.TopicView;
-import io.argosy.wire.name.ShownName;
+import io.argosy.wire.name.ShellQuoting;
 
 /**
  * A topic that rejects new messages because the log needs space but the topic retains messages that a consumer group
@@ -17,6 +17,6 @@ public record FullTopic(TopicView topic, String group, long logIndex) {
         return "topic " + topic.name()
                 + " rejects new messages: the log needs free space, but the topic retains old messages that group "
                 + group + " has not read; start more consumers of " + group + ", and run 'argosy group describe "
-                + ShownName.last(group) + "' to see its lag";
+                + ShellQuoting.quoteLast(group) + "' to see its lag";
     }
 }

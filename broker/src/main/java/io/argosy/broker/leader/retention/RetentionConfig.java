@@ -9,17 +9,17 @@ import java.time.Duration;
  * @param segmentBytes the size of a segment, the unit in which the log shrinks
  * @param trimShare the usage at which the oldest messages are deleted regardless of age; default 0.75
  * @param trimHardShare the usage at which a trim deletes more at once; default 0.85
- * @param refuseShare the usage at which sends are rejected; default 0.90. The rest is reserved for acknowledgements and
+ * @param rejectShare the usage at which sends are rejected; default 0.90. The rest is reserved for acknowledgements and
  *     trims
  * @param ageInterval the interval between checks for expired messages; default 10 min. A shorter one is more precise
  *     but scans the queues more often
  */
 public record RetentionConfig(
-        LogRoom room,
+        LogCapacity room,
         long segmentBytes,
         double trimShare,
         double trimHardShare,
-        double refuseShare,
+        double rejectShare,
         Duration ageInterval) {
 
     /** The default {@code trimShare}. */
@@ -29,13 +29,13 @@ public record RetentionConfig(
         if (segmentBytes < 1) {
             throw new IllegalArgumentException("segmentBytes " + segmentBytes);
         }
-        if (!(0 < trimShare && trimShare < trimHardShare && trimHardShare < refuseShare && refuseShare <= 1)) {
+        if (!(0 < trimShare && trimShare < trimHardShare && trimHardShare < rejectShare && rejectShare <= 1)) {
             throw new IllegalArgumentException("shares must ascend between 0 and 1: trim " + trimShare + ", hard "
-                    + trimHardShare + ", refuse " + refuseShare);
+                    + trimHardShare + ", refuse " + rejectShare);
         }
     }
 
-    public static RetentionConfig of(LogRoom room, long segmentBytes) {
+    public static RetentionConfig of(LogCapacity room, long segmentBytes) {
         return new RetentionConfig(room, segmentBytes, TRIM_SHARE, 0.85, 0.90, Duration.ofMinutes(10));
     }
 }

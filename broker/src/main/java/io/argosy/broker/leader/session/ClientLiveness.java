@@ -1,6 +1,6 @@
 package io.argosy.broker.leader.session;
 
-import io.argosy.broker.state.filter.Filter;
+import io.argosy.broker.state.filter.MessageFilter;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -16,7 +16,7 @@ public interface ClientLiveness {
     boolean alive(String client);
 
     /** Returns whether the client has closed in an orderly way. */
-    default boolean saidGoodbye(String client) {
+    default boolean closedCleanly(String client) {
         return false;
     }
 
@@ -24,10 +24,10 @@ public interface ClientLiveness {
      * Returns the filters that the group's live clients use in the topic. Returns empty while the subscriptions of some
      * client are unknown, as after a leader change.
      */
-    Optional<Set<Filter>> filters(String group, String topic);
+    Optional<Set<MessageFilter>> filters(String group, String topic);
 
     /** Records that a consumer received messages, for the consumption rate that operators see. */
-    default void took(String client, int messages) {}
+    default void recordReceived(String client, int messages) {}
 
     /**
      * Adds a listener for the end of a client's connection; the client may still be alive. It is called on any thread.

@@ -1,18 +1,18 @@
 package io.argosy.broker.leader.session;
 
 import io.argosy.broker.api.MessageSelector;
-import io.argosy.broker.leader.core.WorkingMemory;
-import io.argosy.broker.leader.session.SeenClient.SomeTopics;
-import io.argosy.broker.leader.session.TopicLists.SharedFilter;
-import io.argosy.broker.leader.session.TopicLists.TopicList;
-import io.argosy.broker.state.filter.Filter;
+import io.argosy.broker.leader.core.LeaderMemoryBudget;
+import io.argosy.broker.leader.session.ClientDescription.TruncatedTopicList;
+import io.argosy.broker.leader.session.TopicListPool.SharedFilter;
+import io.argosy.broker.leader.session.TopicListPool.TopicList;
+import io.argosy.broker.state.filter.MessageFilter;
 import io.argosy.proto.v1.ClientReport;
 import io.argosy.proto.v1.ClientSighting;
 import io.argosy.proto.v1.TopicFilter;
+import io.argosy.server.session.ClientActivityListener;
 import io.argosy.server.session.ClientKey;
 import io.argosy.server.session.ClientKind;
-import io.argosy.server.session.ClientProgram;
-import io.argosy.server.session.ClientSightings;
+import io.argosy.server.session.ClientLibraryInfo;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -46,7 +46,7 @@ import java.util.stream.Collectors;
  * <p>Subscriptions are charged to the working memory. If it is exhausted, a client's subscriptions stay unknown, and
  * the client is assumed to accept any message.
  */
-public final class ClientRegistry implements ClientSightings, ClientLiveness {
+public final class ClientRegistry implements ClientActivityListener, ClientLiveness {
 
     /** The period of inactivity after which a client counts as gone. */
     public static final Duration EXPIRY = Duration.ofMinutes(2);
@@ -72,7 +72,7 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
      * The interval at which unchanged subscriptions are reported again, in case the leader has expired the client or
      * had no memory for them.
      */
-    static final Duration TOLD_AGAIN = EXPIRY.dividedBy(2);
+    static final Duration REPORT_REFRESH = EXPIRY.dividedBy(2);
 
     /**
      * The size limit for the topic lists in one report, which the leader parses on a network thread. Later reports
@@ -81,14 +81,14 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
     private static final int LISTS_BYTES_MAX = 1 << 20;
 
     /** Maximum number of invalid filters that are listed. Operators see the rest after they have fixed these. */
-    static final int REFUSED_MAX = 20;
+    static final int INVALID_MAX = 20;
 
     private final LongSupplier nanoClock;
     private final int self;
-    private final TopicLists lists;
-    private final Departures departures = new Departures();
+    private final TopicListPool lists;
+    private final DepartedClients departures = new DepartedClients();
     /** The clients by {@link ClientKey}. */
-    private final ConcurrentHashMap<String, Client> clients = new ConcurrentHashMap<>();
+    private final ConcurrentHashMap<String, TrackedClient> clients = new ConcurrentHashMap<>();
     /** Maps a client ID to the newest {@link ClientKey} that has this ID and a user. */
     private final ConcurrentHashMap<String, String> withUser = new ConcurrentHashMap<>();
     /** The number of known clients of each user. */
@@ -113,16 +113,16 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
      * @param nanoClock a monotonic clock
      * @param memory the account for the clients' topic lists
      */
-    public ClientRegistry(int self, LongSupplier nanoClock, WorkingMemory.Account memory) {
+    public ClientRegistry(int self, LongSupplier nanoClock, LeaderMemoryBudget.Account memory) {
         this.self = self;
         this.nanoClock = nanoClock;
-        this.lists = new TopicLists(memory);
+        this.lists = new TopicListPool(memory);
         this.ledSinceNanos = nanoClock.getAsLong();
         this.graceEndNanos = ledSinceNanos + GRACE.toNanos();
         this.reportedNanos = nanoClock.getAsLong();
     }
 
-    private static final class Client {
+    private static final class TrackedClient {
         volatile long seenNanos;
         /** The time of the last request to this replica, excluding reports from other replicas. */
         volatile long seenHereNanos;
@@ -147,9 +147,9 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
         volatile Optional<TopicList> writes = Optional.empty();
 
         /** The topics that the client publishes to, as reported by another replica. */
-        volatile SomeTopics writesElsewhere = SomeTopics.NONE;
+        volatile TruncatedTopicList writesElsewhere = TruncatedTopicList.NONE;
 
-        volatile ClientProgram program = ClientProgram.UNKNOWN;
+        volatile ClientLibraryInfo program = ClientLibraryInfo.UNKNOWN;
 
         /** The replica that the client is connected to; 0 if it is unknown. */
         volatile int replica;
@@ -158,10 +158,10 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
         boolean forgotten;
 
         /** Whether the current type, group and subscriptions still have to be reported to the leader. */
-        volatile boolean untold = true;
+        volatile boolean unreported = true;
 
         /** The activity time in the last report that included the type, group and subscriptions. */
-        volatile long toldSeenNanos;
+        volatile long reportedSeenNanos;
 
         /**
          * The connections on which the client's requests arrive. They are compared by identity; the list is copied on
@@ -172,14 +172,14 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
         volatile long disconnectedNanos;
 
         /** The rate of received messages; empty before the first message. Written while holding this object's lock. */
-        volatile Optional<Pace> taking = Optional.empty();
+        volatile Optional<EventRateMeter> rate = Optional.empty();
 
         /** Returns whether the client has announced its type. Programs that only query routes never do. */
-        boolean saidWhatItIs() {
+        boolean isIdentified() {
             return replica != 0 || type != ClientKind.UNSPECIFIED;
         }
 
-        boolean comesOn(Object connection) {
+        boolean hasConnection(Object connection) {
             for (Object known : connections) {
                 if (known == connection) {
                     return true;
@@ -197,12 +197,12 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
      *     connection ends
      */
     public boolean touch(String clientId, Object connection) {
-        Client client = touched(clientId);
-        if (client.comesOn(connection)) {
+        TrackedClient client = touched(clientId);
+        if (client.hasConnection(connection)) {
             return false;
         }
         synchronized (client) {
-            if (client.comesOn(connection)) {
+            if (client.hasConnection(connection)) {
                 return false;
             }
             List<Object> more = new ArrayList<>(client.connections);
@@ -218,8 +218,8 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
      * @return false if the connection is new, in which case nothing is recorded
      */
     public boolean touchAgain(String clientId, Object connection) {
-        Client client = clients.get(clientId);
-        if (client == null || !client.comesOn(connection)) {
+        TrackedClient client = clients.get(clientId);
+        if (client == null || !client.hasConnection(connection)) {
             return false;
         }
         touch(client);
@@ -233,8 +233,8 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
 
     /** Returns whether the client is known, and has neither closed nor expired. */
     public boolean isActive(String clientId) {
-        Client client = clients.get(clientId);
-        return client != null && lives(client);
+        TrackedClient client = clients.get(clientId);
+        return client != null && isAlive(client);
     }
 
     /** Returns the number of known clients of the user. */
@@ -247,8 +247,8 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
      * soon.
      */
     public void ended(String clientId, Object connection) {
-        Client client = clients.get(clientId);
-        if (client == null || !client.comesOn(connection)) {
+        TrackedClient client = clients.get(clientId);
+        if (client == null || !client.hasConnection(connection)) {
             return;
         }
         synchronized (client) {
@@ -273,13 +273,13 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
         touched(clientId);
     }
 
-    private Client touched(String clientId) {
-        Client client = getOrAdd(clientId);
+    private TrackedClient touched(String clientId) {
+        TrackedClient client = getOrAdd(clientId);
         touch(client);
         return client;
     }
 
-    private void touch(Client client) {
+    private void touch(TrackedClient client) {
         long nowNanos = nanoClock.getAsLong();
         client.seenNanos = nowNanos;
         client.seenHereNanos = nowNanos;
@@ -293,31 +293,31 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
     @Override
     public void seen(String clientId, ClientKind type, String group) {
         touch(clientId);
-        Client client = clients.get(clientId);
+        TrackedClient client = clients.get(clientId);
         if (client != null && (client.type != type || !client.group.equals(group) || client.replica != self)) {
             client.type = type;
             client.group = group;
             client.replica = self;
-            client.untold = true;
+            client.unreported = true;
         }
     }
 
     @Override
-    public void described(String clientId, ClientProgram program) {
-        Client client = clients.get(clientId);
+    public void described(String clientId, ClientLibraryInfo program) {
+        TrackedClient client = clients.get(clientId);
         if (client != null && !client.program.equals(program)) {
             client.program = program;
-            client.untold = true;
+            client.unreported = true;
         }
     }
 
     @Override
     public void subscribed(String clientId, List<TopicSubscription> subscriptions) {
-        Client client = clients.get(clientId);
+        TrackedClient client = clients.get(clientId);
         if (client != null) {
             Map<String, MessageSelector> wanted = new HashMap<>();
             subscriptions.forEach(each -> wanted.put(each.topic(), new MessageSelector(each.sql(), each.expression())));
-            uses(client, lists.keep(ClientKey.user(clientId), wanted), true);
+            setTopics(client, lists.acquire(ClientKey.user(clientId), wanted), true);
         }
     }
 
@@ -325,7 +325,7 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
      * Replaces the client's list of subscribed or published topics, and takes over the caller's reference to the new
      * list.
      */
-    private void uses(Client client, Optional<TopicList> list, boolean reads) {
+    private void setTopics(TrackedClient client, Optional<TopicList> list, boolean reads) {
         Optional<TopicList> unused = list;
         synchronized (client) {
             if (!client.forgotten) {
@@ -335,7 +335,7 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
                 } else {
                     client.writes = list;
                 }
-                client.untold |= !list.equals(unused);
+                client.unreported |= !list.equals(unused);
             }
         }
         unused.ifPresent(lists::release);
@@ -355,16 +355,19 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
 
     @Override
     public void publishes(String clientId, List<String> topics) {
-        Client client = clients.get(clientId);
+        TrackedClient client = clients.get(clientId);
         if (client != null) {
             Map<String, MessageSelector> written = new HashMap<>();
             topics.forEach(topic -> written.put(topic, MessageSelector.ALL));
-            uses(client, written.isEmpty() ? Optional.empty() : lists.keep(ClientKey.user(clientId), written), false);
+            setTopics(
+                    client,
+                    written.isEmpty() ? Optional.empty() : lists.acquire(ClientKey.user(clientId), written),
+                    false);
         }
     }
 
     /** Releases the resources of a client that was removed from the map. */
-    private void forget(String clientId, Client client) {
+    private void forget(String clientId, TrackedClient client) {
         withUser.remove(ClientKey.clientId(clientId), clientId);
         ofUsers.computeIfPresent(ClientKey.user(clientId), (user, count) -> count == 1 ? null : count - 1);
         List<TopicList> unused = new ArrayList<>(2);
@@ -380,13 +383,13 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
 
     /** Includes the filters of clients that left in the last two minutes, because they may be restarting. */
     @Override
-    public Optional<Set<Filter>> filters(String group, String topic) {
+    public Optional<Set<MessageFilter>> filters(String group, String topic) {
         // Filters are unknown during the grace period, and for clients beyond the maximum.
         if (nanoClock.getAsLong() - graceEndNanos < 0 || clients.size() >= CLIENTS_MAX) {
             return Optional.empty();
         }
-        Set<Filter> filters = new HashSet<>();
-        for (Client client : clients.values()) {
+        Set<MessageFilter> filters = new HashSet<>();
+        for (TrackedClient client : clients.values()) {
             if (client.group.equals(group)) {
                 Optional<TopicList> known = client.reads;
                 if (known.isEmpty()) {
@@ -407,15 +410,15 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
     }
 
     @Override
-    public void took(String clientId, int messages) {
-        Client client = clients.get(clientId);
+    public void recordReceived(String clientId, int messages) {
+        TrackedClient client = clients.get(clientId);
         if (client != null) {
             long nowNanos = nanoClock.getAsLong();
-            Optional<Pace> taking = client.taking;
+            Optional<EventRateMeter> taking = client.rate;
             if (taking.isEmpty()) {
                 synchronized (client) {
-                    taking = client.taking.or(() -> Optional.of(new Pace(nowNanos)));
-                    client.taking = taking;
+                    taking = client.rate.or(() -> Optional.of(new EventRateMeter(nowNanos)));
+                    client.rate = taking;
                 }
             }
             taking.get().add(messages, nowNanos);
@@ -424,11 +427,12 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
 
     @Override
     public boolean alive(String clientId) {
-        Client client = clients.get(clientId);
-        return (client == null ? nanoClock.getAsLong() - graceEndNanos < 0 : lives(client)) || hasGotAUser(clientId);
+        TrackedClient client = clients.get(clientId);
+        return (client == null ? nanoClock.getAsLong() - graceEndNanos < 0 : isAlive(client))
+                || isAliveWithUser(clientId);
     }
 
-    private boolean lives(Client client) {
+    private boolean isAlive(TrackedClient client) {
         return !client.gone && nanoClock.getAsLong() - client.seenNanos < EXPIRY.toNanos();
     }
 
@@ -436,14 +440,14 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
      * Returns whether a live client with a user has this bare client ID. Leases from before the user was created, or
      * from a leader of an older version, name only the ID but belong to that client.
      */
-    private boolean hasGotAUser(String clientId) {
+    private boolean isAliveWithUser(String clientId) {
         String key = withUser.get(clientId);
         return key != null && isActive(key);
     }
 
     @Override
-    public boolean saidGoodbye(String clientId) {
-        Client client = clients.get(clientId);
+    public boolean closedCleanly(String clientId) {
+        TrackedClient client = clients.get(clientId);
         return client != null && client.gone && !client.goneFromHere;
     }
 
@@ -466,7 +470,7 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
     public SortedMap<String, SortedSet<String>> pulling(String topic, Predicate<String> hasProgress) {
         SortedMap<String, SortedSet<String>> found = new TreeMap<>();
         clients.forEach((key, client) -> {
-            if (client.type == ClientKind.PULL_CONSUMER && lives(client)) {
+            if (client.type == ClientKind.PULL_CONSUMER && isAlive(client)) {
                 boolean told = client.reads
                         .filter(list -> list.filters().containsKey(topic))
                         .isPresent();
@@ -486,7 +490,7 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
 
     private List<String> keysOf(String group) {
         return clients.entrySet().stream()
-                .filter(entry -> entry.getValue().group.equals(group) && lives(entry.getValue()))
+                .filter(entry -> entry.getValue().group.equals(group) && isAlive(entry.getValue()))
                 .map(Map.Entry::getKey)
                 .sorted()
                 .toList();
@@ -499,9 +503,9 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
      * @param after the client ID after which the list starts
      * @param group the consumer group to list; empty for all clients
      */
-    public List<SeenClient> list(String after, int max, String group) {
+    public List<ClientDescription> list(String after, int max, String group) {
         long nowNanos = nanoClock.getAsLong();
-        Map<String, SeenClient> left = new HashMap<>();
+        Map<String, ClientDescription> left = new HashMap<>();
         departures.all(nowNanos, (clientId, client) -> {
             if (isListed(clientId, client.group(), after, group)) {
                 left.put(clientId, client);
@@ -509,7 +513,7 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
         });
         Set<String> ids = new HashSet<>(left.keySet());
         clients.forEach((clientId, client) -> {
-            if (client.saidWhatItIs() && isListed(clientId, client.group, after, group) && lives(client)) {
+            if (client.isIdentified() && isListed(clientId, client.group, after, group) && isAlive(client)) {
                 ids.add(clientId);
                 left.remove(clientId); // The client has returned.
             }
@@ -529,12 +533,12 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
         return ClientKey.clientId(key).compareTo(after) > 0 && (group.isEmpty() || group.equals(ofGroup));
     }
 
-    private static SeenClient seen(String clientId, Client client, long nowNanos) {
-        SomeTopics topics = client.reads
-                .map(list -> SomeTopics.of(list.filters().keySet()))
+    private static ClientDescription seen(String clientId, TrackedClient client, long nowNanos) {
+        TruncatedTopicList topics = client.reads
+                .map(list -> TruncatedTopicList.of(list.filters().keySet()))
                 .filter(read -> !read.names().isEmpty())
                 .orElseGet(() -> written(client));
-        return new SeenClient(
+        return new ClientDescription(
                 ClientKey.clientId(clientId),
                 ClientKey.user(clientId),
                 client.type,
@@ -543,17 +547,19 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
                 client.program,
                 client.replica,
                 Duration.ofNanos(Math.max(0, nowNanos - client.seenNanos)),
-                client.taking.map(taking -> taking.perSecond(nowNanos)).orElse(0.0),
-                SeenClient.End.NONE,
+                client.rate.map(taking -> taking.perSecond(nowNanos)).orElse(0.0),
+                ClientDescription.DepartureKind.NONE,
                 Duration.ZERO);
     }
 
-    private static SomeTopics written(Client client) {
-        return client.writes.map(list -> SomeTopics.of(list.filters().keySet())).orElse(client.writesElsewhere);
+    private static TruncatedTopicList written(TrackedClient client) {
+        return client.writes
+                .map(list -> TruncatedTopicList.of(list.filters().keySet()))
+                .orElse(client.writesElsewhere);
     }
 
-    private void left(String clientId, Client client, SeenClient.End how) {
-        if (client.saidWhatItIs()) {
+    private void left(String clientId, TrackedClient client, ClientDescription.DepartureKind how) {
+        if (client.isIdentified()) {
             long nowNanos = nanoClock.getAsLong();
             departures.add(clientId, seen(clientId, client, nowNanos).ended(how), nowNanos);
         }
@@ -563,7 +569,7 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
     public Map<String, Integer> countByGroup() {
         Map<String, Integer> counts = new HashMap<>();
         clients.forEach((clientId, client) -> {
-            if (!client.group.isEmpty() && lives(client)) {
+            if (!client.group.isEmpty() && isAlive(client)) {
                 counts.merge(client.group, 1, Integer::sum);
             }
         });
@@ -571,10 +577,10 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
     }
 
     /** Returns the consumer groups that have a living client whose type and program match, with one such client's user. */
-    public Map<String, String> usersByGroup(BiPredicate<ClientKind, ClientProgram> matches) {
+    public Map<String, String> usersByGroup(BiPredicate<ClientKind, ClientLibraryInfo> matches) {
         Map<String, String> users = new HashMap<>();
         clients.forEach((key, client) -> {
-            if (!client.group.isEmpty() && matches.test(client.type, client.program) && lives(client)) {
+            if (!client.group.isEmpty() && matches.test(client.type, client.program) && isAlive(client)) {
                 users.put(client.group, ClientKey.user(key));
             }
         });
@@ -582,42 +588,42 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
     }
 
     /** Returns the subscriptions of the live consumers of each group. On the leader, this covers all replicas. */
-    public Map<String, GroupReading> readings() {
-        Map<String, GroupReading> readings = new HashMap<>();
+    public Map<String, GroupSubscriptions> subscriptionsByGroup() {
+        Map<String, GroupSubscriptions> readings = new HashMap<>();
         clients.forEach((clientId, client) -> {
-            if (!client.group.isEmpty() && lives(client)) {
-                GroupReading reading = readings.computeIfAbsent(client.group, first -> new GroupReading());
-                client.reads.ifPresentOrElse(reading::add, reading::addUntold);
+            if (!client.group.isEmpty() && isAlive(client)) {
+                GroupSubscriptions reading = readings.computeIfAbsent(client.group, first -> new GroupSubscriptions());
+                client.reads.ifPresentOrElse(reading::add, reading::addUnknown);
             }
         });
         return readings;
     }
 
     /** Returns the consumer groups in which a live consumer has an invalid filter. */
-    public Set<String> groupsWithRefusedFilter() {
-        Map<String, GroupReading> readings = readings();
-        readings.values().removeIf(reading -> !reading.hasRefusedFilter());
+    public Set<String> groupsWithInvalidFilter() {
+        Map<String, GroupSubscriptions> readings = subscriptionsByGroup();
+        readings.values().removeIf(reading -> !reading.hasInvalidFilter());
         return readings.keySet();
     }
 
     /** An invalid filter expression, because of which a client receives nothing from a topic. */
-    public record RefusedFilter(String clientId, String topic, boolean sql, String expression, String reason) {}
+    public record InvalidFilter(String clientId, String topic, boolean sql, String expression, String reason) {}
 
-    /** Returns up to {@link #REFUSED_MAX} invalid filters of the group's live consumers, sorted. */
-    public List<RefusedFilter> refusedFilters(String group) {
+    /** Returns up to {@link #INVALID_MAX} invalid filters of the group's live consumers, sorted. */
+    public List<InvalidFilter> invalidFilters(String group) {
         return keysOf(group).stream()
                 .flatMap(clientId -> Optional.ofNullable(clients.get(clientId)).flatMap(client -> client.reads).stream()
                         .flatMap(list -> list.filters().entrySet().stream())
                         .filter(topic -> topic.getValue().filter().isEmpty())
                         .sorted(Map.Entry.comparingByKey())
                         .map(topic -> refused(clientId, topic.getKey(), topic.getValue())))
-                .limit(REFUSED_MAX)
+                .limit(INVALID_MAX)
                 .toList();
     }
 
-    private static RefusedFilter refused(String clientId, String topic, SharedFilter filter) {
+    private static InvalidFilter refused(String clientId, String topic, SharedFilter filter) {
         MessageSelector expression = filter.expression();
-        return new RefusedFilter(
+        return new InvalidFilter(
                 ClientKey.clientId(clientId), topic, expression.sql(), expression.text(), filter.problem());
     }
 
@@ -637,23 +643,23 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
     /** Removes the clients that have been inactive for too long. Call it about once a second. */
     public void expire() {
         long nowNanos = nanoClock.getAsLong();
-        disconnected.removeIf(clientId -> isJudged(clientId, nowNanos));
+        disconnected.removeIf(clientId -> isResolved(clientId, nowNanos));
         clients.forEach((clientId, client) -> {
             if (nowNanos - client.seenNanos >= EXPIRY.toNanos() && clients.remove(clientId, client)) {
                 if (!client.gone) {
-                    left(clientId, client, SeenClient.End.SILENCE);
+                    left(clientId, client, ClientDescription.DepartureKind.SILENCE);
                 }
                 forget(clientId, client);
                 if (!client.gone) {
-                    tellGone(clientId);
+                    notifyGone(clientId);
                 }
             }
         });
     }
 
     /** Returns whether the state of a disconnected client is resolved, and notifies the listeners if it is gone. */
-    private boolean isJudged(String clientId, long nowNanos) {
-        Client client = clients.get(clientId);
+    private boolean isResolved(String clientId, long nowNanos) {
+        TrackedClient client = clients.get(clientId);
         // Forwarding streams end when the leader changes, while their clients stay alive. Activity from before a
         // disconnect may be reported slightly after it.
         if (client == null
@@ -697,7 +703,7 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
     private void merge(String key, ClientSighting sighting) {
         long nowNanos = nanoClock.getAsLong();
         long seenNanos = nowNanos - TimeUnit.MILLISECONDS.toNanos(sighting.getAgeMillis());
-        Client client = clients.get(key);
+        TrackedClient client = clients.get(key);
         if (client == null) {
             client = add(key);
             client.seenNanos = seenNanos;
@@ -710,13 +716,13 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
         if (sighting.getClientType() != ClientKind.UNSPECIFIED.number() && clients.get(key) == client) {
             client.type = ClientKind.ofNumber(sighting.getClientType()).orElse(ClientKind.UNSPECIFIED);
             client.group = sighting.getGroup();
-            uses(client, list(ClientKey.user(key), sighting), true);
+            setTopics(client, list(ClientKey.user(key), sighting), true);
             if (sighting.getReplicaId() != 0) {
                 client.replica = sighting.getReplicaId();
-                client.program = new ClientProgram(
+                client.program = new ClientLibraryInfo(
                         sighting.getLanguage(), sighting.getVersion(), sighting.getAddress(), sighting.getNamespace());
                 client.writesElsewhere =
-                        new SomeTopics(sighting.getWrittenTopicsList(), sighting.getMoreWrittenTopics());
+                        new TruncatedTopicList(sighting.getWrittenTopicsList(), sighting.getMoreWrittenTopics());
             }
         }
     }
@@ -733,23 +739,23 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
         int[] listsBytes = {0};
         clients.forEach((clientId, client) -> {
             if (everything) {
-                client.untold = true;
+                client.unreported = true;
             }
             long seenNanos = client.seenHereNanos;
-            if (client.seenHere && !client.gone && (client.untold || seenNanos - reportedNanos >= 0)) {
+            if (client.seenHere && !client.gone && (client.unreported || seenNanos - reportedNanos >= 0)) {
                 ClientSighting.Builder sighting = report.addSeenBuilder()
                         .setClientId(ClientKey.clientId(clientId))
                         .setUser(ClientKey.user(clientId))
                         .setAgeMillis((int) TimeUnit.NANOSECONDS.toMillis(nowNanos - seenNanos));
-                if (client.untold || seenNanos - client.toldSeenNanos >= TOLD_AGAIN.toNanos()) {
+                if (client.unreported || seenNanos - client.reportedSeenNanos >= REPORT_REFRESH.toNanos()) {
                     // Clear the flag first, so that a concurrent change is included in the next report.
-                    client.untold = false;
-                    client.toldSeenNanos = seenNanos;
+                    client.unreported = false;
+                    client.reportedSeenNanos = seenNanos;
                     sighting.setClientType(client.type.number()).setGroup(client.group);
                     if (listsBytes[0] >= LISTS_BYTES_MAX) {
-                        client.untold = true;
+                        client.unreported = true;
                     } else {
-                        client.reads.ifPresent(list -> tell(list, sighting));
+                        client.reads.ifPresent(list -> addSubscriptions(list, sighting));
                         describe(client, sighting);
                         listsBytes[0] += sighting.build().getSerializedSize();
                     }
@@ -763,7 +769,7 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
         return report.build();
     }
 
-    private static void tell(TopicList list, ClientSighting.Builder sighting) {
+    private static void addSubscriptions(TopicList list, ClientSighting.Builder sighting) {
         sighting.setSubscriptionsKnown(true);
         list.filters()
                 .forEach((topic, filter) -> sighting.addSubscriptionsBuilder()
@@ -772,8 +778,8 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
                         .setSql(filter.expression().sql()));
     }
 
-    private static void describe(Client client, ClientSighting.Builder sighting) {
-        SomeTopics written = written(client);
+    private static void describe(TrackedClient client, ClientSighting.Builder sighting) {
+        TruncatedTopicList written = written(client);
         sighting.setReplicaId(client.replica)
                 .setLanguage(client.program.language())
                 .setVersion(client.program.version())
@@ -783,13 +789,13 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
                 .setMoreWrittenTopics(written.more());
     }
 
-    private Client getOrAdd(String clientId) {
-        Client client = clients.get(clientId);
+    private TrackedClient getOrAdd(String clientId) {
+        TrackedClient client = clients.get(clientId);
         return client == null ? add(clientId) : client;
     }
 
-    private Client add(String clientId) {
-        Client fresh = new Client();
+    private TrackedClient add(String clientId) {
+        TrackedClient fresh = new TrackedClient();
         fresh.seenNanos = nanoClock.getAsLong();
         if (clients.size() >= CLIENTS_MAX) {
             return fresh;
@@ -797,7 +803,7 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
         if (!ClientKey.user(clientId).isEmpty()) {
             withUser.put(ClientKey.clientId(clientId), clientId);
         }
-        Client other = clients.putIfAbsent(clientId, fresh);
+        TrackedClient other = clients.putIfAbsent(clientId, fresh);
         if (other != null) {
             return other;
         }
@@ -808,16 +814,21 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
     }
 
     private void leave(String clientId) {
-        Client client = getOrAdd(clientId);
+        TrackedClient client = getOrAdd(clientId);
         if (!client.gone) {
             client.gone = true;
-            left(clientId, client, client.goneFromHere ? SeenClient.End.SILENCE : SeenClient.End.GOODBYE);
-            tellGone(clientId);
+            left(
+                    clientId,
+                    client,
+                    client.goneFromHere
+                            ? ClientDescription.DepartureKind.SILENCE
+                            : ClientDescription.DepartureKind.GOODBYE);
+            notifyGone(clientId);
         }
     }
 
-    private void tellGone(String clientId) {
-        if (!hasGotAUser(clientId)) {
+    private void notifyGone(String clientId) {
+        if (!isAliveWithUser(clientId)) {
             goneListeners.forEach(listener -> listener.accept(clientId));
         }
     }
@@ -830,6 +841,6 @@ public final class ClientRegistry implements ClientSightings, ClientLiveness {
         for (TopicFilter each : sighting.getSubscriptionsList()) {
             wanted.put(each.getTopic(), new MessageSelector(each.getSql(), each.getExpression()));
         }
-        return lists.keep(user, wanted);
+        return lists.acquire(user, wanted);
     }
 }

@@ -2,13 +2,13 @@ package io.argosy.broker.log.search;
 
 import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.state.command.Command;
-import io.argosy.raft.Entry;
 import io.argosy.raft.EntryType;
+import io.argosy.raft.LogEntry;
 import io.argosy.raft.RaftNode;
 import io.argosy.raft.RaftNode.NotCommittedException;
 import io.argosy.raft.RaftStatus;
 import io.argosy.raft.storage.Disk;
-import io.argosy.raft.storage.WriteRate;
+import io.argosy.raft.storage.WriteRateMeter;
 import io.argosy.wire.grpc.DaemonThreads;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -37,21 +37,21 @@ public final class LogIndexer implements AutoCloseable {
     static final long PART_BYTES = 8 << 20;
 
     /** The pause when there are no new entries, and after indexing a range that had to be read from disk. */
-    private static final long REST_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+    private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     /** The pause at a high write rate, when entries stay in the tail cache for only about 100 ms. */
-    private static final long BUSY_REST_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+    private static final long BUSY_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-    private static final long REST_AFTER_TROUBLE_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final long ERROR_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private final RaftNode node;
     private final MessageLog messageLog;
     private final InstantSource clock;
-    private final PartFiles files;
+    private final SearchIndexFiles files;
     private final long partBytes;
     private final LongPredicate isBusyAfter;
     private final Thread thread;
-    private final Moments moments = new Moments();
+    private final CommitTimeSamples moments = new CommitTimeSamples();
     private volatile boolean closed;
 
     // The log range that is being indexed. Confined to the indexer thread.
@@ -82,7 +82,7 @@ public final class LogIndexer implements AutoCloseable {
             RaftNode node,
             MessageLog messageLog,
             InstantSource clock,
-            PartFiles files,
+            SearchIndexFiles files,
             long partBytes,
             LongPredicate isBusyAfter) {
         this.isBusyAfter = isBusyAfter;
@@ -101,14 +101,15 @@ public final class LogIndexer implements AutoCloseable {
      * @param folder the directory of the index files, which may be deleted while the broker is stopped
      */
     public static LogIndexer start(RaftNode node, MessageLog messageLog, InstantSource clock, Disk disk, Path folder) {
-        return start(node, messageLog, clock, disk, folder, PART_BYTES, new WriteRate(System::nanoTime)::isHighAfter);
+        return start(
+                node, messageLog, clock, disk, folder, PART_BYTES, new WriteRateMeter(System::nanoTime)::isHighAfter);
     }
 
     /**
      * Starts the indexer thread with custom parameters.
      *
      * @param partBytes the amount of log that one filter covers
-     * @param isBusyAfter detects a high write rate, like {@link WriteRate#isHighAfter}
+     * @param isBusyAfter detects a high write rate, like {@link WriteRateMeter#isHighAfter}
      */
     static LogIndexer start(
             RaftNode node,
@@ -119,30 +120,30 @@ public final class LogIndexer implements AutoCloseable {
             long partBytes,
             LongPredicate isBusyAfter) {
         LogIndexer indexer =
-                new LogIndexer(node, messageLog, clock, PartFiles.open(disk, folder), partBytes, isBusyAfter);
+                new LogIndexer(node, messageLog, clock, SearchIndexFiles.open(disk, folder), partBytes, isBusyAfter);
         indexer.thread.start();
         return indexer;
     }
 
-    PartFiles files() {
+    SearchIndexFiles files() {
         return files;
     }
 
     /** Returns the earliest time at which this replica saw the entry committed, or empty if that is unknown. */
     OptionalLong committedBy(long index) {
         OptionalLong open = moments.of(index);
-        Map.Entry<Long, Part> part = files.parts().floorEntry(index);
+        Map.Entry<Long, IndexedLogRange> part = files.parts().floorEntry(index);
         if (part == null || part.getValue().to() < index) {
             return open;
         }
         return files.data(part.getValue())
-                .map(data -> Moments.in(data.moments(), index))
+                .map(data -> CommitTimeSamples.in(data.moments(), index))
                 .orElse(OptionalLong.empty());
     }
 
     private void run() {
         while (!closed) {
-            long rest = busy ? BUSY_REST_NANOS : REST_NANOS;
+            long rest = busy ? BUSY_PAUSE_NANOS : PAUSE_NANOS;
             try {
                 if (work()) {
                     rest = 0;
@@ -152,7 +153,7 @@ public final class LogIndexer implements AutoCloseable {
             } catch (IOException | RuntimeException e) {
                 log.warn("cannot write the search index; searches read the log directly", e);
                 begin(next);
-                rest = REST_AFTER_TROUBLE_NANOS;
+                rest = ERROR_PAUSE_NANOS;
             }
             if (rest > 0 && !closed) {
                 LockSupport.parkNanos(rest);
@@ -182,7 +183,7 @@ public final class LogIndexer implements AutoCloseable {
             skippedTo = 0;
         }
         long first = messageLog.firstIndex();
-        Map.Entry<Long, Part> oldest = files.parts().firstEntry();
+        Map.Entry<Long, IndexedLogRange> oldest = files.parts().firstEntry();
         if (oldest != null && oldest.getValue().to() < first) {
             files.trim(first);
         }
@@ -195,7 +196,7 @@ public final class LogIndexer implements AutoCloseable {
         if (gap != from) {
             begin(gap);
         }
-        Map.Entry<Long, Part> following = files.parts().higherEntry(next - 1);
+        Map.Entry<Long, IndexedLogRange> following = files.parts().higherEntry(next - 1);
         long end = Math.min(applied, following == null ? Long.MAX_VALUE : following.getKey() - 1);
         if (next > end) {
             return false;
@@ -219,7 +220,7 @@ public final class LogIndexer implements AutoCloseable {
     /** Returns the first index at or after {@code first} that no filter covers. */
     private long firstGap(long first) {
         long gap = Math.max(1, first);
-        Map.Entry<Long, Part> part = files.parts().floorEntry(gap);
+        Map.Entry<Long, IndexedLogRange> part = files.parts().floorEntry(gap);
         while (part != null && part.getValue().to() >= gap) {
             gap = part.getValue().to() + 1;
             part = files.parts().floorEntry(gap);
@@ -245,14 +246,14 @@ public final class LogIndexer implements AutoCloseable {
         damaged = false;
     }
 
-    private void take(Entry entry) {
+    private void take(LogEntry entry) {
         next = entry.index() + 1;
         bytes += entry.frameBytes();
         if (entry.type() == EntryType.COMMAND) {
             long millis = Command.timestampMillisOf(entry.payload());
             firstMillis = firstMillis == 0 ? millis : Math.min(firstMillis, millis);
             lastMillis = Math.max(lastMillis, millis);
-            Marks.of(entry, this::add);
+            SearchIndexHashes.of(entry, this::add);
         }
     }
 
@@ -272,8 +273,14 @@ public final class LogIndexer implements AutoCloseable {
             }
         }
         files.add(
-                new Part(from, to, firstMillis, lastMillis, bytes, new Part.Place(0, 0, 0, 0, 0, false)),
-                damaged ? Bloom.all() : Bloom.of(marks, distinct),
+                new IndexedLogRange(
+                        from,
+                        to,
+                        firstMillis,
+                        lastMillis,
+                        bytes,
+                        new IndexedLogRange.FilterLocation(0, 0, 0, 0, 0, false)),
+                damaged ? BloomFilter.all() : BloomFilter.of(marks, distinct),
                 moments.encode(from, to));
         if (skippedTo == 0) {
             moments.forget(to); // Keep the commit times while gaps remain, because the gaps still need them.

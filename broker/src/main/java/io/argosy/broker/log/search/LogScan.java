@@ -1,8 +1,8 @@
 package io.argosy.broker.log.search;
 
 import io.argosy.broker.log.MessageLog;
-import io.argosy.raft.Entry;
-import io.argosy.raft.RaftNode.DamagedEntryException;
+import io.argosy.raft.LogEntry;
+import io.argosy.raft.RaftNode.CorruptEntryException;
 import io.argosy.raft.RaftNode.TrimmedException;
 import java.util.List;
 import java.util.Optional;
@@ -42,10 +42,10 @@ final class LogScan {
      *
      * @return whether the scan reached the end of the range
      */
-    boolean visit(long from, long to, Predicate<Entry> visitor) {
+    boolean visit(long from, long to, Predicate<LogEntry> visitor) {
         long index = Math.max(from, log.firstIndex());
         while (index <= to) {
-            for (Entry entry : next(index)) {
+            for (LogEntry entry : next(index)) {
                 if (entry.index() > to) {
                     return true;
                 }
@@ -60,16 +60,16 @@ final class LogScan {
         return true;
     }
 
-    private List<Entry> next(long index) {
-        Optional<Entry> cached = log.cached(index);
+    private List<LogEntry> next(long index) {
+        Optional<LogEntry> cached = log.cached(index);
         if (cached.isPresent()) {
             return List.of(cached.get());
         }
         try {
-            List<Entry> entries = log.readBlocking(index, READ_BYTES);
+            List<LogEntry> entries = log.readBlocking(index, READ_BYTES);
             entries.forEach(entry -> diskBytes += entry.frameBytes());
             return entries;
-        } catch (DamagedEntryException e) {
+        } catch (CorruptEntryException e) {
             damaged++;
             return List.of();
         } catch (TrimmedException e) {

@@ -2,13 +2,13 @@ package io.argosy.broker.log.search;
 
 import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.state.command.Command;
-import io.argosy.broker.state.command.Until;
-import io.argosy.broker.state.pending.WaitingMessage;
-import io.argosy.broker.state.pending.WaitingMessages;
+import io.argosy.broker.state.command.EnqueueCondition;
+import io.argosy.broker.state.pending.PendingMessage;
+import io.argosy.broker.state.pending.PendingMessageTable;
 import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.queue.QueueReader;
+import io.argosy.broker.state.topic.TopicCatalog;
 import io.argosy.broker.state.topic.TopicView;
-import io.argosy.broker.state.topic.Topics;
 import io.argosy.raft.EntryType;
 import io.argosy.raft.RaftNode;
 import io.argosy.wire.batch.MessageIds;
@@ -34,7 +34,7 @@ public final class MessageSearch {
     private static final Duration TIME_MAX = Duration.ofSeconds(2);
 
     /** The position before the first message ever stored. */
-    static final Position ORIGIN = Position.before(0);
+    static final SearchPosition ORIGIN = SearchPosition.before(0);
 
     /** One fifth of the caller's remaining deadline is reserved for sending the response. */
     private static final int ANSWER_PARTS = 5;
@@ -42,7 +42,7 @@ public final class MessageSearch {
     private static final Duration LIFE_TIME_DEFAULT = Duration.ofSeconds(8);
 
     /** The allowed skew of client clocks, for searches that use the creation time in a message ID. */
-    private static final long CLOCKS_MILLIS = Duration.ofMinutes(5).toMillis();
+    private static final long CLOCK_SKEW_MILLIS = Duration.ofMinutes(5).toMillis();
 
     /**
      * One page of search results.
@@ -52,33 +52,35 @@ public final class MessageSearch {
      * @param diskBytes the part of {@code readBytes} that was not in the broker's cache
      * @param end the token of the log's end at the time of the search, from which a caller can poll for new messages
      */
-    public record Page(List<Found> messages, String next, long readBytes, long diskBytes, String end) {
+    public record Page(List<MessageSearchHit> messages, String next, long readBytes, long diskBytes, String end) {
         public Page {
             messages = List.copyOf(messages);
         }
     }
 
     /** The stored state that a search reads. */
-    public record Stored(Topics topics, QueueIndex queues, QueueReader reader, WaitingMessages waiting) {}
+    public record SearchSources(
+            TopicCatalog topics, QueueIndex queues, QueueReader reader, PendingMessageTable waiting) {}
 
     private final LogIndexer index;
     private final RaftNode node;
     private final MessageLog log;
-    private final Stored stored;
+    private final SearchSources stored;
     private final LongSupplier nanoClock;
-    private final EntryMessages messages;
-    private final OlderWaiting olderWaiting;
-    private final TopicPages topicPages;
+    private final EntryMessageExtractor messages;
+    private final TrimmedPendingSearch olderWaiting;
+    private final TopicMessagePager topicPages;
 
-    public MessageSearch(LogIndexer index, RaftNode node, MessageLog log, Stored stored, LongSupplier nanoClock) {
+    public MessageSearch(
+            LogIndexer index, RaftNode node, MessageLog log, SearchSources stored, LongSupplier nanoClock) {
         this.index = index;
         this.node = node;
         this.log = log;
         this.stored = stored;
         this.nanoClock = nanoClock;
-        this.messages = new EntryMessages(stored.topics);
-        this.olderWaiting = new OlderWaiting(stored.waiting);
-        this.topicPages = new TopicPages(stored.queues, stored.reader);
+        this.messages = new EntryMessageExtractor(stored.topics);
+        this.olderWaiting = new TrimmedPendingSearch(stored.waiting);
+        this.topicPages = new TopicMessagePager(stored.queues, stored.reader);
     }
 
     /**
@@ -86,21 +88,21 @@ public final class MessageSearch {
      *
      * @throws IllegalArgumentException if the query's continuation token is invalid
      */
-    public Page find(Query query) {
-        Optional<Position> next = query.next().isEmpty() ? Optional.empty() : Position.parse(query.next());
+    public Page find(MessageSearchQuery query) {
+        Optional<SearchPosition> next = query.next().isEmpty() ? Optional.empty() : SearchPosition.parse(query.next());
         if (next.isEmpty() && !query.next().isEmpty()) {
             throw new IllegalArgumentException(
                     "'" + query.next() + "' is not a valid position to continue the search from");
         }
-        Position end = Position.after(applied());
+        SearchPosition end = SearchPosition.after(applied());
         // A replica that just started may be behind the position that an earlier page returned.
         boolean isAhead = next.filter(at -> at.compareTo(end) > 0).isPresent();
         Page page = find(query, isAhead ? Optional.of(end) : next, end);
-        Position after = isAhead && !query.newestFirst() ? next.get() : end;
+        SearchPosition after = isAhead && !query.newestFirst() ? next.get() : end;
         return new Page(page.messages(), page.next(), page.readBytes(), page.diskBytes(), after.toString());
     }
 
-    private Page find(Query query, Optional<Position> next, Position end) {
+    private Page find(MessageSearchQuery query, Optional<SearchPosition> next, SearchPosition end) {
         if (!query.id().isEmpty()) {
             return ofId(query, next, end);
         }
@@ -120,18 +122,19 @@ public final class MessageSearch {
      * Searches by ID, starting at the creation time in the ID. If nothing is found, searches earlier entries, because
      * the client's clock may be wrong.
      */
-    private Page ofId(Query query, Optional<Position> next, Position end) {
-        LogSearch search = search();
-        PageOfMessages page = new PageOfMessages(query);
-        long begin = madeAround(query.id());
-        Wanted wanted = Wanted.id(query.id());
+    private Page ofId(MessageSearchQuery query, Optional<SearchPosition> next, SearchPosition end) {
+        IndexedLogScanner search = search();
+        SearchPageBuilder page = new SearchPageBuilder(query);
+        long begin = earliestIndex(query.id());
+        SearchMatcher wanted = SearchMatcher.id(query.id());
         if (next.isEmpty() || next.get().logIndex() >= begin) {
-            Optional<Position> rest = visit(search, wanted, next.orElse(Position.before(begin)), end, into(page));
+            Optional<SearchPosition> rest =
+                    visit(search, wanted, next.orElse(SearchPosition.before(begin)), end, into(page));
             if (rest.isPresent() || !page.isEmpty()) {
                 return end(page, search, rest);
             }
         }
-        Position from = next.filter(at -> at.logIndex() < begin).orElse(Position.before(begin));
+        SearchPosition from = next.filter(at -> at.logIndex() < begin).orElse(SearchPosition.before(begin));
         return end(page, search, visit(search, wanted, from, ORIGIN, into(page)));
     }
 
@@ -142,23 +145,27 @@ public final class MessageSearch {
      * @param visitor returns false to stop the search
      * @return the position at which to resume if the budget ran out
      */
-    Optional<Position> visit(
-            LogSearch search, Wanted wanted, Position from, Position to, Predicate<Appearance> visitor) {
+    Optional<SearchPosition> visit(
+            IndexedLogScanner search,
+            SearchMatcher wanted,
+            SearchPosition from,
+            SearchPosition to,
+            Predicate<MessageOccurrence> visitor) {
         long first = first();
-        Position border = Position.before(first);
+        SearchPosition border = SearchPosition.before(first);
         boolean[] enough = {false};
-        Predicate<Appearance> noting = appearance -> {
+        Predicate<MessageOccurrence> noting = appearance -> {
             enough[0] = !visitor.test(appearance);
             return !enough[0];
         };
         boolean upwards = from.compareTo(to) <= 0;
         for (boolean inLog : List.of(!upwards, upwards)) {
-            Position begin = inLog ? later(from, border) : earlier(from, border);
-            Position end = inLog ? later(to, border) : earlier(to, border);
+            SearchPosition begin = inLog ? later(from, border) : earlier(from, border);
+            SearchPosition end = inLog ? later(to, border) : earlier(to, border);
             if (begin.equals(end) || (!inLog && first == 1)) {
                 continue; // If the log was never trimmed, no pending message is older than the log.
             }
-            Optional<Position> rest = inLog
+            Optional<SearchPosition> rest = inLog
                     ? search.messages(messages, wanted, begin, end, noting)
                     : olderWaiting.messages(wanted, begin, end, search::isOver, noting);
             if (rest.isPresent() || enough[0]) {
@@ -168,47 +175,48 @@ public final class MessageSearch {
         return Optional.empty();
     }
 
-    private static Position later(Position one, Position other) {
+    private static SearchPosition later(SearchPosition one, SearchPosition other) {
         return one.compareTo(other) >= 0 ? one : other;
     }
 
-    private static Position earlier(Position one, Position other) {
+    private static SearchPosition earlier(SearchPosition one, SearchPosition other) {
         return one.compareTo(other) <= 0 ? one : other;
     }
 
     /** Returns the earliest log index that can contain the message, judging by the creation time in its ID. */
-    long madeAround(String id) {
+    long earliestIndex(String id) {
         return id.matches("01[0-9A-F]{32}")
                 ? Math.min(
                         applied(),
                         entryAt(MessageIds.madeAtMillis(Integer.parseUnsignedInt(id.substring(18, 26), 16))
-                                - CLOCKS_MILLIS))
+                                - CLOCK_SKEW_MILLIS))
                 : first();
     }
 
-    private Page ofKey(Query query, Optional<Position> next, Position end) {
-        LogSearch search = search();
-        PageOfMessages page = new PageOfMessages(query);
+    private Page ofKey(MessageSearchQuery query, Optional<SearchPosition> next, SearchPosition end) {
+        IndexedLogScanner search = search();
+        SearchPageBuilder page = new SearchPageBuilder(query);
         long first = first();
         long since = query.fromMillis() <= 0 ? first : entryAt(query.fromMillis());
-        Position low = since == first ? ORIGIN : Position.before(since);
-        Position high =
-                query.toMillis() == Long.MAX_VALUE ? end : earlier(end, Position.before(entryAt(query.toMillis())));
-        Position from = query.newestFirst() ? earlier(next.orElse(high), high) : later(next.orElse(low), low);
-        Position to = query.newestFirst() ? low : high;
+        SearchPosition low = since == first ? ORIGIN : SearchPosition.before(since);
+        SearchPosition high = query.toMillis() == Long.MAX_VALUE
+                ? end
+                : earlier(end, SearchPosition.before(entryAt(query.toMillis())));
+        SearchPosition from = query.newestFirst() ? earlier(next.orElse(high), high) : later(next.orElse(low), low);
+        SearchPosition to = query.newestFirst() ? low : high;
         boolean isOver = query.newestFirst() ? from.compareTo(to) <= 0 : from.compareTo(to) >= 0;
-        Wanted wanted = Wanted.key(query.topicIds(), query.key());
+        SearchMatcher wanted = SearchMatcher.key(query.topicIds(), query.key());
         return end(page, search, isOver ? Optional.empty() : visit(search, wanted, from, to, into(page)));
     }
 
-    private Predicate<Appearance> into(PageOfMessages page) {
+    private Predicate<MessageOccurrence> into(SearchPageBuilder page) {
         return appearance -> {
             present(appearance).ifPresent(message -> page.add(message, appearance.position()));
             return !page.isFull();
         };
     }
 
-    private static Page end(PageOfMessages page, LogSearch search, Optional<Position> rest) {
+    private static Page end(SearchPageBuilder page, IndexedLogScanner search, Optional<SearchPosition> rest) {
         return page.end(rest, search.scan().bytes(), search.scan().diskBytes());
     }
 
@@ -216,15 +224,15 @@ public final class MessageSearch {
      * Returns the message's current state, or empty if this occurrence was a duplicate, is no longer pending, or was
      * deleted.
      */
-    private Optional<Found> present(Appearance appearance) {
+    private Optional<MessageSearchHit> present(MessageOccurrence appearance) {
         if (appearance.until().isPresent()) {
             return stored.waiting
                     .find(appearance.ticket())
-                    .filter(WaitingMessage::isPending)
+                    .filter(PendingMessage::isPending)
                     .map(waits -> found(
                             appearance,
                             OptionalLong.empty(),
-                            appearance.until().get() instanceof Until.Time time
+                            appearance.until().get() instanceof EnqueueCondition.Time time
                                     ? OptionalLong.of(time.millis())
                                     : OptionalLong.empty()));
         }
@@ -233,8 +241,8 @@ public final class MessageSearch {
         return offset.isPresent() ? Optional.of(found(appearance, offset, OptionalLong.empty())) : Optional.empty();
     }
 
-    private static Found found(Appearance appearance, OptionalLong offset, OptionalLong dueMillis) {
-        return new Found(
+    private static MessageSearchHit found(MessageOccurrence appearance, OptionalLong offset, OptionalLong dueMillis) {
+        return new MessageSearchHit(
                 appearance.bytes(),
                 appearance.topicId(),
                 appearance.queueId(),
@@ -246,27 +254,27 @@ public final class MessageSearch {
     // Methods that are also used to build message histories.
 
     /** Creates a search with the time and byte budget of one page. */
-    private LogSearch search() {
+    private IndexedLogScanner search() {
         return search(TIME_MAX.toNanos(), BYTES_MAX);
     }
 
     /** Creates a search that may use most of the caller's deadline, because a message history cannot be paged. */
-    LogSearch patientSearch() {
+    IndexedLogScanner deadlineSearch() {
         Deadline deadline = Context.current().getDeadline();
         long nanos = deadline == null ? LIFE_TIME_DEFAULT.toNanos() : deadline.timeRemaining(TimeUnit.NANOSECONDS);
         return search(deadline == null ? nanos : nanos - nanos / ANSWER_PARTS, Long.MAX_VALUE);
     }
 
-    private LogSearch search(long nanos, long bytesMax) {
+    private IndexedLogScanner search(long nanos, long bytesMax) {
         long endNanos = nanoClock.getAsLong() + nanos;
         Context call = Context.current();
-        return new LogSearch(
+        return new IndexedLogScanner(
                 index,
                 log,
                 scan -> scan.bytes() >= bytesMax || nanoClock.getAsLong() - endNanos >= 0 || call.isCancelled());
     }
 
-    Stored stored() {
+    SearchSources stored() {
         return stored;
     }
 

@@ -1,7 +1,7 @@
 /**
- * Searches messages in the log ({@link MessageSearch}) and reconstructs their history ({@link Explaining}). Indexing
+ * Searches messages in the log ({@link MessageSearch}) and reconstructs their history ({@link MessageHistoryExplainer}). Indexing
  * adds no work to the send path: a low-priority thread reads applied entries and builds one Bloom filter per
- * {@link LogIndexer#PART_BYTES} of log, over the hashes of message IDs, keys and queue positions ({@link Marks}). A
+ * {@link LogIndexer#PART_BYTES} of log, over the hashes of message IDs, keys and queue positions ({@link SearchIndexHashes}). A
  * search reads only the log ranges whose filter matches and those that have no filter yet. Filters may be lost at any
  * time, because they are rebuilt from the log.
  *
@@ -16,8 +16,8 @@
  * momentsBytes      48          4
  * dataCrc           52          4  CRC-32C of filter and moments
  * headCrc           56          4  CRC-32C of bytes 0 to 55
- * filter            60          n  {@link Bloom}
- * moments                       m  commit times, see {@link Moments}
+ * filter            60          n  {@link BloomFilter}
+ * moments                       m  commit times, see {@link CommitTimeSamples}
  * </pre>
  */
 @NullMarked

@@ -1,18 +1,18 @@
 package io.argosy.broker.protocol.admin;
 
-import io.argosy.broker.leader.access.ClientRights;
+import io.argosy.broker.leader.access.ClientAuthorizer;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.DescribeReplicaRequest;
 import io.argosy.proto.v1.DescribeReplicaResponse;
 import io.argosy.proto.v1.StoppedReplica;
-import io.argosy.raft.Member;
+import io.argosy.raft.RaftMember;
 import io.argosy.raft.RaftNode;
 import io.argosy.raft.ReplicaId;
 import io.argosy.server.config.HostPort;
 import io.argosy.wire.auth.PeerAuthenticator;
 import io.argosy.wire.auth.PeerProver;
-import io.argosy.wire.grpc.OrderlyStop;
-import io.argosy.wire.grpc.OwnThreads;
+import io.argosy.wire.grpc.BlockingRpcExecutor;
+import io.argosy.wire.grpc.GracefulGrpcShutdown;
 import io.argosy.wire.grpc.PeerEndpoints;
 import io.grpc.Server;
 import io.grpc.ServerInterceptors;
@@ -38,11 +38,11 @@ public final class AdminListener implements AutoCloseable {
     private static final int WAITING_MAX = 64;
 
     private final Server server;
-    private final OwnThreads threads;
-    private final OwnThreads userThreads;
+    private final BlockingRpcExecutor threads;
+    private final BlockingRpcExecutor userThreads;
     private final ServerServiceDefinition forUsers;
-    private final LeaderAdmin leaderAdmin;
-    private final FeatureCalls features;
+    private final PeerAdminClient leaderAdmin;
+    private final FeatureLevelCommands features;
 
     /**
      * Binds the admin port and starts the server.
@@ -53,33 +53,35 @@ public final class AdminListener implements AutoCloseable {
      */
     public AdminListener(
             InetSocketAddress listen,
-            AdminParts parts,
+            AdminDependencies parts,
             Function<ReplicaId, Optional<HostPort>> replicas,
             PeerAuthenticator authenticator,
             PeerProver prover,
             InstantSource clock)
             throws IOException {
-        leaderAdmin = new LeaderAdmin(replicas, prover);
-        features = new FeatureCalls(parts.leading().upgrade(), leaderAdmin);
-        parts.stops().through(report -> tellAll(parts.node(), leaderAdmin, report));
+        leaderAdmin = new PeerAdminClient(replicas, prover);
+        features = new FeatureLevelCommands(parts.leading().upgrade(), leaderAdmin);
+        parts.stops().setSender(report -> broadcastStop(parts.node(), leaderAdmin, report));
         NettyServerBuilder builder = PeerEndpoints.listener(listen, REQUEST_BYTES_MAX);
         authenticator.guard(builder);
-        authenticator.onRefusal(parts.rights().missing().operators()::refusedServer);
-        threads = new OwnThreads("admin", THREADS, WAITING_MAX);
-        Changes changes = new Changes(parts, leaderAdmin, clock);
-        ChangeWords words = new ChangeWords(parts.state().settings());
-        OperatorCalls calls = new OperatorCalls(parts, leaderAdmin, features, changes, clock);
+        authenticator.onRejection(parts.rights().missing().operators()::deniedServer);
+        threads = new BlockingRpcExecutor("admin", THREADS, WAITING_MAX);
+        AuditRecorder changes = new AuditRecorder(parts, leaderAdmin, clock);
+        AuditEventFormatter words = new AuditEventFormatter(parts.state().settings());
+        AdminRpcTable calls = new AdminRpcTable(parts, leaderAdmin, features, changes, clock);
         ServerServiceDefinition service = calls.service();
-        ClientRights rights = parts.rights();
+        ClientAuthorizer rights = parts.rights();
         builder.addService(ServerInterceptors.intercept(
-                service, new NotedChanges(changes, calls, words, threads), new Callers.WithSecret(rights)));
+                service,
+                new AuditInterceptor(changes, calls, words, threads),
+                new AdminAuthInterceptors.ClusterSecretInterceptor(rights)));
         // Users get a separate thread pool, so that their requests cannot starve the admin port.
-        userThreads = new OwnThreads("operators", THREADS, WAITING_MAX);
+        userThreads = new BlockingRpcExecutor("operators", THREADS, WAITING_MAX);
         forUsers = ServerInterceptors.intercept(
                 service,
-                new NotedChanges(changes, calls, words, userThreads),
-                new OperatorGate(calls),
-                new Callers.Users(rights));
+                new AuditInterceptor(changes, calls, words, userThreads),
+                new AdminPermissionInterceptor(calls),
+                new AdminAuthInterceptors.UserAuthInterceptor(rights));
         server = builder.build().start();
     }
 
@@ -93,22 +95,22 @@ public final class AdminListener implements AutoCloseable {
 
     /** Asks another replica which feature level it supports. */
     public CompletableFuture<Integer> featureLevel(ReplicaId member) {
-        return features.ask(member);
+        return features.fetchLevel(member);
     }
 
     /** Asks another replica for its commit index. */
     public CompletableFuture<Long> committedAt(ReplicaId member) {
         return leaderAdmin
-                .ask(member, AdminGrpc.getDescribeReplicaMethod(), DescribeReplicaRequest.getDefaultInstance())
+                .send(member, AdminGrpc.getDescribeReplicaMethod(), DescribeReplicaRequest.getDefaultInstance())
                 .thenApply(DescribeReplicaResponse::getCommitIndex);
     }
 
-    private static CompletableFuture<Void> tellAll(RaftNode node, LeaderAdmin others, StoppedReplica report) {
+    private static CompletableFuture<Void> broadcastStop(RaftNode node, PeerAdminClient others, StoppedReplica report) {
         return CompletableFuture.allOf(node.status().membership().stream()
                 .flatMap(group -> group.members().stream())
-                .map(Member::id)
+                .map(RaftMember::id)
                 .filter(id -> id.value() != report.getReplicaId())
-                .map(id -> others.ask(id, AdminGrpc.getReportStopMethod(), report))
+                .map(id -> others.send(id, AdminGrpc.getReportStopMethod(), report))
                 .toArray(CompletableFuture[]::new));
     }
 
@@ -119,7 +121,7 @@ public final class AdminListener implements AutoCloseable {
 
     @Override
     public void close() {
-        OrderlyStop.stop(server, GRACE);
+        GracefulGrpcShutdown.stop(server, GRACE);
         threads.close();
         userThreads.close();
         leaderAdmin.close();

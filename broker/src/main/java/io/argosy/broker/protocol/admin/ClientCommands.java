@@ -1,36 +1,36 @@
 package io.argosy.broker.protocol.admin;
 
+import io.argosy.broker.leader.session.ClientDescription;
 import io.argosy.broker.leader.session.ClientRegistry;
-import io.argosy.broker.leader.session.SeenClient;
 import io.argosy.proto.v1.ClientEnd;
 import io.argosy.proto.v1.ClientInfo;
 import io.argosy.proto.v1.ListClientsRequest;
 import io.argosy.proto.v1.ListClientsResponse;
-import io.argosy.wire.access.Right.Action;
-import io.argosy.wire.access.Right.Resource;
+import io.argosy.wire.access.AccessPermission.Action;
+import io.argosy.wire.access.AccessPermission.Resource;
 import java.util.ArrayList;
 import java.util.List;
 
 /** Handles the admin request that lists clients. It runs on the leader, the only replica that knows all clients. */
 record ClientCommands(ClientRegistry clients) {
 
-    void list(ListClientsRequest request, OperatorCall<ListClientsResponse> call) {
+    void list(ListClientsRequest request, AdminCall<ListClientsResponse> call) {
 
-        int size = AdminAnswers.page(request.getLimit());
-        Operator operator = Operator.current();
-        List<SeenClient> found = seen(operator, request, size + 1);
+        int size = AdminResponses.pageSize(request.getLimit());
+        AdminCaller operator = AdminCaller.current();
+        List<ClientDescription> found = seen(operator, request, size + 1);
         ListClientsResponse.Builder response =
-                ListClientsResponse.newBuilder().setStatus(AdminAnswers.OK).setMore(found.size() > size);
+                ListClientsResponse.newBuilder().setStatus(AdminResponses.OK).setMore(found.size() > size);
         found.stream().limit(size).map(client -> info(client, operator)).forEach(response::addClients);
-        call.answer(response.build());
+        call.respond(response.build());
     }
 
     /** Returns the clients that the caller may see: at least {@code count} of them, if that many exist. */
-    private List<SeenClient> seen(Operator operator, ListClientsRequest request, int count) {
-        List<SeenClient> seen = new ArrayList<>();
+    private List<ClientDescription> seen(AdminCaller operator, ListClientsRequest request, int count) {
+        List<ClientDescription> seen = new ArrayList<>();
         String after = request.getAfter();
         while (true) {
-            List<SeenClient> next = clients.list(after, count, request.getGroup());
+            List<ClientDescription> next = clients.list(after, count, request.getGroup());
             next.stream().filter(client -> sees(operator, client)).forEach(seen::add);
             if (next.size() < count || seen.size() >= count) {
                 return seen;
@@ -39,18 +39,18 @@ record ClientCommands(ClientRegistry clients) {
         }
     }
 
-    private static boolean sees(Operator operator, SeenClient client) {
+    private static boolean sees(AdminCaller operator, ClientDescription client) {
         return seesAll(operator)
                 || (client.group().isEmpty()
                         ? client.topics().names().stream().anyMatch(operator::seesTopic)
                         : operator.seesGroup(client.group()));
     }
 
-    private static boolean seesAll(Operator operator) {
+    private static boolean seesAll(AdminCaller operator) {
         return operator.may(Action.DESCRIBE, Resource.CLUSTER, "");
     }
 
-    private static ClientInfo info(SeenClient client, Operator operator) {
+    private static ClientInfo info(ClientDescription client, AdminCaller operator) {
         // A caller who may describe a consumer group may also see which topics the group reads.
         boolean whole = !client.group().isEmpty() || seesAll(operator);
         ClientInfo.Builder info = ClientInfo.newBuilder()

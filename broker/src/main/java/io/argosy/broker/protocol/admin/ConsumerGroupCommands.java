@@ -1,14 +1,14 @@
 package io.argosy.broker.protocol.admin;
 
-import io.argosy.broker.leader.leases.AbsentFilter;
-import io.argosy.broker.leader.remoting.RemotingGroups;
-import io.argosy.broker.leader.session.GroupReading;
-import io.argosy.broker.state.command.KeepFilters;
-import io.argosy.broker.state.command.KeptFilter;
-import io.argosy.broker.state.filter.Filter;
-import io.argosy.broker.state.group.GroupViews.GroupView;
-import io.argosy.broker.state.group.GroupViews.QueueView;
-import io.argosy.broker.state.group.QueueRef;
+import io.argosy.broker.leader.leases.AbsentFilterBacklog;
+import io.argosy.broker.leader.remoting.RemotingGroupRegistry;
+import io.argosy.broker.leader.session.GroupSubscriptions;
+import io.argosy.broker.state.command.RetainFilters;
+import io.argosy.broker.state.command.RetainedFilter;
+import io.argosy.broker.state.filter.MessageFilter;
+import io.argosy.broker.state.group.ConsumerGroupViews.GroupView;
+import io.argosy.broker.state.group.ConsumerGroupViews.QueueView;
+import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.AdminStatus;
 import io.argosy.proto.v1.ConsumerMode;
@@ -46,7 +46,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Handles the admin requests that list, describe and delete consumer groups, or remove a group's topics and filters.
  */
-record ConsumerGroupCommands(AdminParts parts, InstantSource clock) {
+record ConsumerGroupCommands(AdminDependencies parts, InstantSource clock) {
 
     private static final Logger log = LoggerFactory.getLogger(ConsumerGroupCommands.class);
 
@@ -54,13 +54,13 @@ record ConsumerGroupCommands(AdminParts parts, InstantSource clock) {
 
     private static final int HOLDERS_MAX = 20;
 
-    void listGroups(ListGroupsRequest request, OperatorCall<ListGroupsResponse> call) {
-        Operator operator = Operator.current();
-        Map<String, GroupReading> readings = parts.leading().clients().readings();
+    void listGroups(ListGroupsRequest request, AdminCall<ListGroupsResponse> call) {
+        AdminCaller operator = AdminCaller.current();
+        Map<String, GroupSubscriptions> readings = parts.leading().clients().subscriptionsByGroup();
         SortedSet<String> all = new TreeSet<>(parts.state().progress().groups());
         // A group has no stored state yet if all of its consumers' filters were rejected.
         readings.forEach((name, reading) -> {
-            if (reading.hasRefusedFilter()) {
+            if (reading.hasInvalidFilter()) {
                 all.add(name);
             }
         });
@@ -69,11 +69,11 @@ record ConsumerGroupCommands(AdminParts parts, InstantSource clock) {
         List<String> after = all.stream()
                 .filter(name -> name.compareTo(request.getAfter()) > 0)
                 .filter(operator::seesGroup)
-                .limit(AdminAnswers.page(request.getLimit()) + 1L)
+                .limit(AdminResponses.pageSize(request.getLimit()) + 1L)
                 .toList();
-        List<String> page = after.subList(0, Math.min(after.size(), AdminAnswers.page(request.getLimit())));
+        List<String> page = after.subList(0, Math.min(after.size(), AdminResponses.pageSize(request.getLimit())));
         ListGroupsResponse.Builder response = ListGroupsResponse.newBuilder()
-                .setStatus(AdminAnswers.OK)
+                .setStatus(AdminResponses.OK)
                 .addAllGroups(page)
                 .setMore(after.size() > page.size());
         for (String name : page) {
@@ -89,28 +89,28 @@ record ConsumerGroupCommands(AdminParts parts, InstantSource clock) {
         }
         ListGroupsResponse names = response.build();
         if (!request.getFigures()) {
-            call.answer(names);
+            call.respond(names);
             return;
         }
-        call.leadOr(
+        call.onLeaderOr(
                 names,
-                () -> call.answer(response.addAllFigures(new Figures(parts).ofGroups(page, readings))
+                () -> call.respond(response.addAllFigures(new TopicAndGroupStatistics(parts).ofGroups(page, readings))
                         .setFiguresMillis(clock.millis())
                         .build()));
     }
 
-    void describeGroup(DescribeGroupRequest request, OperatorCall<DescribeGroupResponse> call) {
+    void describeGroup(DescribeGroupRequest request, AdminCall<DescribeGroupResponse> call) {
         if (parts.state().progress().group(request.getName()).isPresent()) {
             describeSettled(request, call);
         } else {
             // A consumer receives its first messages shortly before its group is written to the log.
-            parts.consuming().whenSettled(Context.current().wrap(() -> describeSettled(request, call)));
+            parts.consuming().whenApplied(Context.current().wrap(() -> describeSettled(request, call)));
         }
     }
 
-    private void describeSettled(DescribeGroupRequest request, OperatorCall<DescribeGroupResponse> call) {
-        List<RefusedFilter> refused = new Figures(parts).refusedFilters(request.getName());
-        RemotingGroups remoting = parts.leading().remotingGroups();
+    private void describeSettled(DescribeGroupRequest request, AdminCall<DescribeGroupResponse> call) {
+        List<RefusedFilter> refused = new TopicAndGroupStatistics(parts).refusedFilters(request.getName());
+        RemotingGroupRegistry remoting = parts.leading().remotingGroups();
         Optional<ConsumerMode> mode = remoting.mode(request.getName());
         // A group has no stored state if its consumers broadcast, or if all of its filters were rejected.
         Optional<GroupView> found = parts.state()
@@ -124,7 +124,7 @@ record ConsumerGroupCommands(AdminParts parts, InstantSource clock) {
             return;
         }
         DescribeGroupResponse.Builder response = DescribeGroupResponse.newBuilder()
-                .setStatus(AdminAnswers.OK)
+                .setStatus(AdminResponses.OK)
                 .setName(found.get().name())
                 .addAllClientIds(clients(found.get()))
                 .putAllInFlightByClient(largestHolders(found.get()))
@@ -135,12 +135,12 @@ record ConsumerGroupCommands(AdminParts parts, InstantSource clock) {
                 .addAllConflicts(remoting.conflicts(request.getName()))
                 .setCanComeBack(call.canBeUndone());
         mode.ifPresent(response::setRemotingMode);
-        ContentRights rights = new ContentRights(Operator.current(), parts.topics());
-        CompletableFuture<List<FailingMessage>> failing = new FailingMessages(
+        MessageVisibility rights = new MessageVisibility(AdminCaller.current(), parts.topics());
+        CompletableFuture<List<FailingMessage>> failing = new FailingMessageReporter(
                         parts.consuming().queueMessages(), this::topicName, rights)
                 .of(parts.state().progress().failing(request.getName(), FAILING_OF_QUEUE_MAX));
         response.addAllFailures(
-                new GroupFailures(parts.state().progress(), parts.topics()).of(request.getName(), rights));
+                new FailureReasonCounter(parts.state().progress(), parts.topics()).of(request.getName(), rights));
         for (QueueView queue : found.get().queues()) {
             response.addQueues(GroupQueueInfo.newBuilder()
                     .setTopic(topicName(queue.topicId()))
@@ -150,14 +150,14 @@ record ConsumerGroupCommands(AdminParts parts, InstantSource clock) {
                     .setBaseOffset(queue.base())
                     .setAcknowledgedAboveBase(queue.ackedAbove())
                     .setInFlight(queue.inFlight())
-                    .setPulledOffset(
-                            remoting.pulledOffset(new QueueRef(request.getName(), queue.topicId(), queue.queueId())))
+                    .setPulledOffset(remoting.pulledOffset(
+                            new GroupQueueKey(request.getName(), queue.topicId(), queue.queueId())))
                     .setLastConsumedMillis(lastConsumedMillis(queue))
                     .setLag(queue.lag())
                     .setDeletedUnread(queue.deletedUnread()));
         }
         parts.consuming().absentFilters(request.getName(), absent -> {
-            for (AbsentFilter filter : absent) {
+            for (AbsentFilterBacklog filter : absent) {
                 response.addAbsentFilters(io.argosy.proto.v1.AbsentFilter.newBuilder()
                         .setTopic(filter.topic())
                         .setExpression(filter.filter().expression())
@@ -167,7 +167,7 @@ record ConsumerGroupCommands(AdminParts parts, InstantSource clock) {
                         .setMore(filter.more()));
             }
             var unused = failing.thenAccept(
-                    messages -> call.answer(response.addAllFailing(messages).build()));
+                    messages -> call.respond(response.addAllFailing(messages).build()));
         });
     }
 
@@ -181,33 +181,33 @@ record ConsumerGroupCommands(AdminParts parts, InstantSource clock) {
                         .orElse(0);
     }
 
-    void dropFilter(DropFilterRequest request, OperatorCall<DropFilterResponse> call) {
+    void dropFilter(DropFilterRequest request, AdminCall<DropFilterResponse> call) {
         String group = request.getGroup();
         String expression = request.getExpression().strip();
         int topicId =
                 parts.topics().topic(request.getTopic()).map(TopicView::topicId).orElse(0);
-        List<KeptFilter> found = parts.state().progress().keptFilters(group, topicId).stream()
+        List<RetainedFilter> found = parts.state().progress().keptFilters(group, topicId).stream()
                 .filter(kept -> kept.expression().strip().equals(expression))
                 .toList();
         boolean inUse = filters(group, request.getTopic()).stream()
                 .anyMatch(filter -> filter.expression().strip().equals(expression));
         if (inUse) {
-            call.end(AdminAnswers.failedPrecondition("a consumer in consumer group " + group + " uses the filter "
+            call.end(AdminResponses.failedPrecondition("a consumer in consumer group " + group + " uses the filter "
                     + expression + ", or used it less than 2 minutes ago: stop the consumer first"));
         } else if (found.isEmpty()) {
-            call.end(AdminAnswers.notFound(
+            call.end(AdminResponses.notFound(
                     "no messages in topic " + request.getTopic() + " are waiting for the filter " + expression
                             + " of consumer group " + group + "; run 'argosy group describe' to list the filters"));
         } else {
             log.info("filter dropped; the messages kept for it are skipped group={} filter={}", group, expression);
-            List<KeptFilter> dropped = found.stream()
-                    .map(kept -> new KeptFilter(kept.sql(), kept.expression(), 0))
+            List<RetainedFilter> dropped = found.stream()
+                    .map(kept -> new RetainedFilter(kept.sql(), kept.expression(), 0))
                     .toList();
             call.change(
-                    new KeepFilters(clock.millis(), group, topicId, dropped),
+                    new RetainFilters(clock.millis(), group, topicId, dropped),
                     Object.class,
                     applied -> DropFilterResponse.newBuilder()
-                            .setStatus(AdminAnswers.OK)
+                            .setStatus(AdminResponses.OK)
                             .build());
         }
     }
@@ -216,7 +216,7 @@ record ConsumerGroupCommands(AdminParts parts, InstantSource clock) {
         return parts.topics().topic(topicId).map(TopicView::name).orElse("(deleted, id " + topicId + ")");
     }
 
-    void deleteGroup(DeleteGroupRequest request, OperatorCall<DeleteGroupResponse> call) {
+    void deleteGroup(DeleteGroupRequest request, AdminCall<DeleteGroupResponse> call) {
         String name = request.getName();
         boolean stored = parts.state().progress().group(name).isPresent();
         if (!stored && !parts.leading().offsetConsumers().isRecordedAsBroadcast(name)) {
@@ -224,14 +224,14 @@ record ConsumerGroupCommands(AdminParts parts, InstantSource clock) {
             return;
         }
         log.info("consumer group deletion requested group={}", name);
-        if (refusesForConsumers(parts, name, call)) {
+        if (rejectIfConnected(parts, name, call)) {
             return;
         }
         parts.leading().remotingGroups().forget(name, anyTopic -> true);
         parts.leading().offsetConsumers().groupDeleted(name);
         if (!stored) {
             // A broadcast group has no offsets, so only its record existed, and there is nothing to restore.
-            call.end(AdminAnswers.OK);
+            call.end(AdminResponses.OK);
             return;
         }
         long untilMillis = call.deletedUntil(request.getForGood(), clock.millis());
@@ -239,34 +239,34 @@ record ConsumerGroupCommands(AdminParts parts, InstantSource clock) {
                 .deleteGroup(
                         name,
                         untilMillis,
-                        outcome -> call.answer(DeleteGroupResponse.newBuilder()
-                                .setStatus(AdminAnswers.ofGroupChange(outcome, "argosy group list"))
+                        outcome -> call.respond(DeleteGroupResponse.newBuilder()
+                                .setStatus(AdminResponses.ofGroupChange(outcome, "argosy group list"))
                                 .setUntilMillis(outcome.isDone() ? untilMillis : 0)
                                 .build()));
     }
 
     /** Rejects the request and returns true if the group has, or may have, connected consumers. */
-    static boolean refusesForConsumers(AdminParts parts, String name, OperatorCall<?> call) {
+    static boolean rejectIfConnected(AdminDependencies parts, String name, AdminCall<?> call) {
         List<String> clients = parts.leading().clients().clientsOf(name);
         if (!clients.isEmpty()) {
-            call.end(AdminAnswers.failedPrecondition(
+            call.end(AdminResponses.failedPrecondition(
                     "consumer group " + name + " has connected consumers: " + String.join(", ", clients)
                             + "; stop them first. A killed consumer is considered connected for 2 minutes"));
         }
-        return !clients.isEmpty() || refusesAfterFailover(parts, name, call);
+        return !clients.isEmpty() || rejectAfterFailover(parts, name, call);
     }
 
     /** Rejects the request and returns true if the group may have consumers that this new leader does not know yet. */
-    private static boolean refusesAfterFailover(AdminParts parts, String name, OperatorCall<?> call) {
+    private static boolean rejectAfterFailover(AdminDependencies parts, String name, AdminCall<?> call) {
         return call.failsPrecondition(parts.leading().offsetConsumers().failoverProblem(name));
     }
 
-    void forgetTopic(ForgetTopicRequest request, OperatorCall<ForgetTopicResponse> call) {
+    void forgetTopic(ForgetTopicRequest request, AdminCall<ForgetTopicResponse> call) {
         // The group may have just started consuming, so wait for its pending writes.
-        parts.consuming().whenSettled(() -> forgetSettled(request.getGroup(), request.getTopic(), call));
+        parts.consuming().whenApplied(() -> forgetSettled(request.getGroup(), request.getTopic(), call));
     }
 
-    private void forgetSettled(String group, String topic, OperatorCall<ForgetTopicResponse> call) {
+    private void forgetSettled(String group, String topic, AdminCall<ForgetTopicResponse> call) {
         Optional<GroupView> found = parts.state().progress().group(group);
         if (found.isEmpty()) {
             call.end(noSuchGroup(group));
@@ -277,17 +277,18 @@ record ConsumerGroupCommands(AdminParts parts, InstantSource clock) {
                 .map(TopicView::topicId)
                 .filter(id -> found.get().queues().stream().anyMatch(queue -> queue.topicId() == id));
         if (topicId.isEmpty()) {
-            call.end(AdminAnswers.notFound("consumer group " + group + " has not consumed from topic " + topic
+            call.end(AdminResponses.notFound("consumer group " + group + " has not consumed from topic " + topic
                     + "; run 'argosy group describe' to list its topics"));
             return;
         }
-        GroupReading reading = parts.leading().clients().readings().get(group);
+        GroupSubscriptions reading =
+                parts.leading().clients().subscriptionsByGroup().get(group);
         if (reading != null && reading.reads(topic)) {
-            call.end(AdminAnswers.failedPrecondition("consumer group " + group + " is still reading topic " + topic
+            call.end(AdminResponses.failedPrecondition("consumer group " + group + " is still reading topic " + topic
                     + ": stop its consumers first. A killed consumer is considered connected for up to 2 minutes"));
             return;
         }
-        if (refusesAfterFailover(parts, group, call)) {
+        if (rejectAfterFailover(parts, group, call)) {
             return;
         }
         log.info("removing a topic from a consumer group group={} topic={}", group, topic);
@@ -296,22 +297,22 @@ record ConsumerGroupCommands(AdminParts parts, InstantSource clock) {
                 .forgetTopic(
                         group,
                         topicId.get(),
-                        outcome -> call.end(AdminAnswers.ofGroupChange(outcome, "argosy group describe")));
+                        outcome -> call.end(AdminResponses.ofGroupChange(outcome, "argosy group describe")));
     }
 
     private static AdminStatus noSuchGroup(String name) {
-        return AdminAnswers.notFound(
+        return AdminResponses.notFound(
                 "there is no consumer group " + name + "; run 'argosy group list' to list the consumer groups");
     }
 
     /** Returns the filters that the group's live consumers use for the topic. */
-    private Set<Filter> filters(String group, String topic) {
+    private Set<MessageFilter> filters(String group, String topic) {
         return parts.leading().clients().filters(group, topic).orElse(Set.of());
     }
 
     /** Returns the filters to display. Falls back to those of remoting consumers, which a new leader learns first. */
     private Stream<GroupFilter> shownFilters(String group, String topic) {
-        Set<Filter> all = filters(group, topic);
+        Set<MessageFilter> all = filters(group, topic);
         return all.isEmpty()
                 ? parts.leading().remotingGroups().filters(group, topic).stream()
                         .map(filter -> groupFilter(topic, filter.getText(), filter.getSql()))

@@ -1,10 +1,10 @@
 package io.argosy.broker.protocol.admin;
 
 import io.argosy.broker.state.ReplicatedState;
-import io.argosy.broker.state.command.ConfigureGroup;
-import io.argosy.broker.state.command.GroupSettings;
-import io.argosy.broker.state.command.GroupSettings.Pause;
-import io.argosy.broker.state.command.GroupSettings.Start;
+import io.argosy.broker.state.command.ConfigureConsumerGroup;
+import io.argosy.broker.state.command.ConsumerGroupSettings;
+import io.argosy.broker.state.command.ConsumerGroupSettings.Pause;
+import io.argosy.broker.state.command.ConsumerGroupSettings.StartPosition;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.ConfigureGroupRequest;
@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Optional;
 
 /** Handles the admin request that creates a consumer group or changes its settings. */
-record GroupSettingCommands(AdminParts parts, InstantSource clock) {
+record GroupSettingCommands(AdminDependencies parts, InstantSource clock) {
 
     private static final int ATTEMPTS_MAX = 1000;
     private static final int DELAYS_MAX = 64;
@@ -33,7 +33,7 @@ record GroupSettingCommands(AdminParts parts, InstantSource clock) {
     /** The longest retry delay, which equals the maximum invisible duration. */
     private static final long DELAY_MILLIS_MAX = Duration.ofHours(12).toMillis();
 
-    void configure(ConfigureGroupRequest request, OperatorCall<ConfigureGroupResponse> call) {
+    void configure(ConfigureGroupRequest request, AdminCall<ConfigureGroupResponse> call) {
         if (call.lacks(Feature.ATTEMPTS)
                 || (request.hasKeepFiltersMillis() && call.lacks(Feature.KEPT_FILTERS))
                 || (request.getIfAllFail() != IfAllFail.IF_ALL_FAIL_UNSPECIFIED && call.lacks(Feature.GROUPS_WAIT))
@@ -46,29 +46,30 @@ record GroupSettingCommands(AdminParts parts, InstantSource clock) {
         }
         boolean exists = parts.state().progress().groups().contains(name);
         if (request.getCreate() && exists && !parts.state().progress().isOnlyCopied(name)) {
-            call.end(AdminAnswers.status(
+            call.end(AdminResponses.status(
                     AdminCode.ADMIN_CODE_ALREADY_EXISTS,
                     "consumer group " + name + " already exists; use 'argosy group alter' to change its settings"));
             return;
         }
         if (!request.getCreate() && !exists) {
-            call.end(AdminAnswers.notFound(
+            call.end(AdminResponses.notFound(
                     "there is no consumer group " + name + "; create it with 'argosy group create'"));
             return;
         }
-        GroupSettings settings = settings(request);
+        ConsumerGroupSettings settings = settings(request);
         if (call.failsPrecondition(startProblem(name, settings))) {
             return;
         }
         // A group created without settings gets timestamp 0, so that it does not override its settings in another
         // broker group.
-        long changedMillis =
-                settings.equals(GroupSettings.NONE) ? 0 : call.changeTime(request.getChangedMillis(), clock.millis());
+        long changedMillis = settings.equals(ConsumerGroupSettings.NONE)
+                ? 0
+                : call.changeTime(request.getChangedMillis(), clock.millis());
         call.change(
-                new ConfigureGroup(clock.millis(), name, settings.changedAt(changedMillis)),
+                new ConfigureConsumerGroup(clock.millis(), name, settings.changedAt(changedMillis)),
                 Object.class,
                 applied -> ConfigureGroupResponse.newBuilder()
-                        .setStatus(AdminAnswers.OK)
+                        .setStatus(AdminResponses.OK)
                         .setSettings(info(parts.state(), name))
                         .build());
     }
@@ -77,7 +78,7 @@ record GroupSettingCommands(AdminParts parts, InstantSource clock) {
      * Returns why the start position cannot be changed. Only the leader knows the consumers, and a follower forwards
      * the request to it.
      */
-    private Optional<String> startProblem(String name, GroupSettings wanted) {
+    private Optional<String> startProblem(String name, ConsumerGroupSettings wanted) {
         boolean changesStart = wanted.start().isPresent()
                 && !wanted.start()
                         .equals(parts.state().progress().settings(name).start());
@@ -104,19 +105,19 @@ record GroupSettingCommands(AdminParts parts, InstantSource clock) {
         }
         long ackTimeoutMillis = request.getAckTimeoutMillis();
         if (ackTimeoutMillis != 0
-                && (ackTimeoutMillis < GroupSettings.ACK_TIMEOUT_MIN.toMillis()
-                        || ackTimeoutMillis > GroupSettings.ACK_TIMEOUT_MAX.toMillis())) {
+                && (ackTimeoutMillis < ConsumerGroupSettings.ACK_TIMEOUT_MIN.toMillis()
+                        || ackTimeoutMillis > ConsumerGroupSettings.ACK_TIMEOUT_MAX.toMillis())) {
             return Optional.of(
-                    "the acknowledgement timeout must be between " + GroupSettings.ACK_TIMEOUT_MIN.toSeconds()
-                            + " seconds and " + GroupSettings.ACK_TIMEOUT_MAX.toHours() + " hours");
+                    "the acknowledgement timeout must be between " + ConsumerGroupSettings.ACK_TIMEOUT_MIN.toSeconds()
+                            + " seconds and " + ConsumerGroupSettings.ACK_TIMEOUT_MAX.toHours() + " hours");
         }
         return request.getPauseReason().length() > REASON_CHARS_MAX
                 ? Optional.of("the reason must be at most " + REASON_CHARS_MAX + " characters long")
                 : Optional.empty();
     }
 
-    private GroupSettings settings(ConfigureGroupRequest request) {
-        return new GroupSettings(
+    private ConsumerGroupSettings settings(ConfigureGroupRequest request) {
+        return new ConsumerGroupSettings(
                         request.hasAttempts() ? Optional.of(request.getAttempts()) : Optional.empty(),
                         request.hasDelays()
                                 ? Optional.of(request.getDelays().getMillisList().stream()
@@ -124,7 +125,7 @@ record GroupSettingCommands(AdminParts parts, InstantSource clock) {
                                         .toList())
                                 : Optional.empty(),
                         request.hasStartsAtEnd()
-                                ? Optional.of(request.getStartsAtEnd() ? Start.LATEST : Start.EARLIEST)
+                                ? Optional.of(request.getStartsAtEnd() ? StartPosition.LATEST : StartPosition.EARLIEST)
                                 : Optional.empty(),
                         pausedUntil(request).map(until -> new Pause(until, request.getPauseReason())),
                         request.hasKeepFiltersMillis()
@@ -148,19 +149,19 @@ record GroupSettingCommands(AdminParts parts, InstantSource clock) {
      * Returns the requested policy. Below its feature level, every group uses the default and the log cannot store the
      * setting.
      */
-    private Optional<GroupSettings.IfAllFail> ifAllFail(ConfigureGroupRequest request) {
+    private Optional<ConsumerGroupSettings.AllFailPolicy> ifAllFail(ConfigureGroupRequest request) {
         if (!request.hasIfAllFail() || !parts.state().features().isOn(Feature.GROUPS_WAIT)) {
             return Optional.empty();
         }
         return Optional.of(
                 switch (request.getIfAllFail()) {
-                    case IF_ALL_FAIL_WAIT -> GroupSettings.IfAllFail.WAIT;
-                    case IF_ALL_FAIL_GO_ON -> GroupSettings.IfAllFail.GO_ON;
-                    case IF_ALL_FAIL_UNSPECIFIED, UNRECOGNIZED -> GroupSettings.IfAllFail.DEFAULT;
+                    case IF_ALL_FAIL_WAIT -> ConsumerGroupSettings.AllFailPolicy.WAIT;
+                    case IF_ALL_FAIL_GO_ON -> ConsumerGroupSettings.AllFailPolicy.GO_ON;
+                    case IF_ALL_FAIL_UNSPECIFIED, UNRECOGNIZED -> ConsumerGroupSettings.AllFailPolicy.DEFAULT;
                 });
     }
 
-    private static IfAllFail said(boolean waits) {
+    private static IfAllFail toProto(boolean waits) {
         return waits ? IfAllFail.IF_ALL_FAIL_WAIT : IfAllFail.IF_ALL_FAIL_GO_ON;
     }
 
@@ -176,7 +177,7 @@ record GroupSettingCommands(AdminParts parts, InstantSource clock) {
     }
 
     /** Builds the request that gives a group exactly these settings, whatever it had before. */
-    private static ConfigureGroupRequest request(GroupSettings own) {
+    private static ConfigureGroupRequest request(ConsumerGroupSettings own) {
         ConfigureGroupRequest.Builder request = ConfigureGroupRequest.newBuilder()
                 .setAttempts(own.attempts().orElse(0))
                 .setDelays(ConfigureGroupRequest.Delays.newBuilder()
@@ -187,25 +188,26 @@ record GroupSettingCommands(AdminParts parts, InstantSource clock) {
                 .setPauseReason(own.pause().map(Pause::reason).orElse(""))
                 .setKeepFiltersMillis(own.keepFilters().orElse(Duration.ZERO).toMillis())
                 .setIfAllFail(
-                        own.ifAllFail().isPresent() ? said(own.waitsIfAllFail()) : IfAllFail.IF_ALL_FAIL_UNSPECIFIED)
+                        own.ifAllFail().isPresent() ? toProto(own.waitsIfAllFail()) : IfAllFail.IF_ALL_FAIL_UNSPECIFIED)
                 .setAckTimeoutMillis(own.ackTimeout().orElse(Duration.ZERO).toMillis())
                 .setChangedMillis(own.changedMillis());
-        own.start().ifPresent(start -> request.setStartsAtEnd(start == Start.LATEST));
+        own.start().ifPresent(start -> request.setStartsAtEnd(start == StartPosition.LATEST));
         return request.build();
     }
 
     /** Returns the group's effective settings, including defaults. */
     static GroupSettingsInfo info(ReplicatedState state, String name) {
-        GroupSettings own = state.progress().settings(name);
+        ConsumerGroupSettings own = state.progress().settings(name);
         GroupSettingsInfo.Builder info = GroupSettingsInfo.newBuilder()
-                .setAttempts(own.attemptsInForce())
+                .setAttempts(own.effectiveAttempts())
                 .setAckTimeoutMillis(state.progress().ackTimeout(name, false).toMillis())
                 .setFifoAckTimeoutMillis(state.progress().ackTimeout(name, true).toMillis())
-                .setIfAllFail(said(own.waitsIfAllFail() && state.features().isOn(Feature.GROUPS_WAIT)))
+                .setIfAllFail(toProto(own.waitsIfAllFail() && state.features().isOn(Feature.GROUPS_WAIT)))
                 .setStartsAtEnd(own.startsAtTheEnd());
-        info.setKeepFiltersMillis(
-                own.keepFilters().orElse(GroupSettings.KEEP_FILTERS_DEFAULT).toMillis());
-        own.delaysInForce().forEach(delay -> info.addDelaysMillis(delay.toMillis()));
+        info.setKeepFiltersMillis(own.keepFilters()
+                .orElse(ConsumerGroupSettings.KEEP_FILTERS_DEFAULT)
+                .toMillis());
+        own.effectiveDelays().forEach(delay -> info.addDelaysMillis(delay.toMillis()));
         own.pause()
                 .ifPresent(
                         pause -> info.setPausedUntilMillis(pause.untilMillis()).setPauseReason(pause.reason()));

@@ -1,13 +1,13 @@
 package io.argosy.broker.protocol.admin;
 
-import io.argosy.broker.leader.deadletter.DeadLetterCalls.Buried;
-import io.argosy.broker.leader.deadletter.DeadLetterCalls.Letter;
-import io.argosy.broker.leader.deadletter.DeadLetterCalls.RedriveOptions;
-import io.argosy.broker.leader.deadletter.DeadLetterCalls.Redriven;
-import io.argosy.broker.leader.deadletter.DeadLetterCalls.Refusing;
+import io.argosy.broker.leader.deadletter.DeadLetterOperations.DeadLetterRef;
+import io.argosy.broker.leader.deadletter.DeadLetterOperations.MoveResult;
+import io.argosy.broker.leader.deadletter.DeadLetterOperations.RedriveGuard;
+import io.argosy.broker.leader.deadletter.DeadLetterOperations.RedriveOptions;
+import io.argosy.broker.leader.deadletter.DeadLetterOperations.RedriveResult;
 import io.argosy.broker.state.feature.Feature;
-import io.argosy.broker.state.filter.Filter;
 import io.argosy.broker.state.filter.IllegalFilterException;
+import io.argosy.broker.state.filter.MessageFilter;
 import io.argosy.proto.v1.BuryMessageRequest;
 import io.argosy.proto.v1.BuryMessageResponse;
 import io.argosy.proto.v1.DeadLetter;
@@ -15,9 +15,9 @@ import io.argosy.proto.v1.ListDeadLettersRequest;
 import io.argosy.proto.v1.ListDeadLettersResponse;
 import io.argosy.proto.v1.RedriveRequest;
 import io.argosy.proto.v1.RedriveResponse;
-import io.argosy.wire.access.Right;
-import io.argosy.wire.access.Right.Action;
-import io.argosy.wire.access.Right.Resource;
+import io.argosy.wire.access.AccessPermission;
+import io.argosy.wire.access.AccessPermission.Action;
+import io.argosy.wire.access.AccessPermission.Resource;
 import io.argosy.wire.name.ResourceNames;
 import java.util.List;
 import java.util.Optional;
@@ -29,27 +29,28 @@ import org.slf4j.LoggerFactory;
  * Handles the admin requests that list and redrive dead-letter messages, or move a message to the dead-letter queue
  * manually.
  */
-record RedriveCommands(AdminParts parts) {
+record RedriveCommands(AdminDependencies parts) {
 
     private static final Logger log = LoggerFactory.getLogger(RedriveCommands.class);
 
     private static final int AT_ONCE_MAX = 100;
 
-    void list(ListDeadLettersRequest request, OperatorCall<ListDeadLettersResponse> call) {
-        Optional<Filter> filter = filter(request.getGroup(), request.getTags(), request.getSql(), call);
-        filter.ifPresent(valid -> call.lead(() -> listHere(request, valid, call)));
+    void list(ListDeadLettersRequest request, AdminCall<ListDeadLettersResponse> call) {
+        Optional<MessageFilter> filter = filter(request.getGroup(), request.getTags(), request.getSql(), call);
+        filter.ifPresent(valid -> call.onLeader(() -> listHere(request, valid, call)));
     }
 
-    private void listHere(ListDeadLettersRequest request, Filter filter, OperatorCall<ListDeadLettersResponse> call) {
+    private void listHere(
+            ListDeadLettersRequest request, MessageFilter filter, AdminCall<ListDeadLettersResponse> call) {
         parts.consuming()
-                .listLetters(request.getGroup(), filter, request.getQueueId(), request.getFromOffset(), page -> {
+                .listDeadLetters(request.getGroup(), filter, request.getQueueId(), request.getFromOffset(), page -> {
                     if (!page.leading()) {
-                        call.refuseWithoutLeader();
+                        call.rejectNoLeader();
                     } else if (!page.problem().isEmpty()) {
-                        call.end(AdminAnswers.failedPrecondition(page.problem()));
+                        call.end(AdminResponses.failedPrecondition(page.problem()));
                     } else {
-                        call.answer(ListDeadLettersResponse.newBuilder()
-                                .setStatus(AdminAnswers.OK)
+                        call.respond(ListDeadLettersResponse.newBuilder()
+                                .setStatus(AdminResponses.OK)
                                 .addAllLetters(page.letters().stream()
                                         .map(RedriveCommands::info)
                                         .toList())
@@ -57,14 +58,14 @@ record RedriveCommands(AdminParts parts) {
                                 .addAllEndOffsets(page.ends())
                                 .setRedriveToGroupProblem(parts.state()
                                         .features()
-                                        .lacks(Feature.REDRIVE_TO_GROUP)
+                                        .whyDisabled(Feature.REDRIVE_TO_GROUP)
                                         .orElse(""))
                                 .build());
                     }
                 });
     }
 
-    private static DeadLetter info(Letter letter) {
+    private static DeadLetter info(DeadLetterRef letter) {
         return DeadLetter.newBuilder()
                 .setQueueId(letter.queueId())
                 .setOffset(letter.offset())
@@ -75,51 +76,51 @@ record RedriveCommands(AdminParts parts) {
                 .build();
     }
 
-    void redrive(RedriveRequest request, OperatorCall<RedriveResponse> call) {
+    void redrive(RedriveRequest request, AdminCall<RedriveResponse> call) {
         if (!call.lacks(Feature.ATTEMPTS)) {
             redrive(request, false, call);
         }
     }
 
-    void redriveToGroup(RedriveRequest request, OperatorCall<RedriveResponse> call) {
+    void redriveToGroup(RedriveRequest request, AdminCall<RedriveResponse> call) {
         if (!call.lacks(Feature.REDRIVE_TO_GROUP)) {
             redrive(request, true, call);
         }
     }
 
-    private void redrive(RedriveRequest request, boolean onlyThisGroup, OperatorCall<RedriveResponse> call) {
-        Optional<Filter> filter = filter(request.getGroup(), request.getTags(), request.getSql(), call);
+    private void redrive(RedriveRequest request, boolean onlyThisGroup, AdminCall<RedriveResponse> call) {
+        Optional<MessageFilter> filter = filter(request.getGroup(), request.getTags(), request.getSql(), call);
         if (filter.isEmpty()) {
             return;
         }
         if (request.getLettersCount() > AT_ONCE_MAX) {
-            call.end(AdminAnswers.invalid(
+            call.end(AdminResponses.invalid(
                     "at most " + AT_ONCE_MAX + " dead-letter messages can be redriven in one request"));
             return;
         }
-        RedriveOptions options = new RedriveOptions(onlyThisGroup, refusing(Operator.current()));
-        call.lead(() -> redriveHere(request, filter.get(), options, call));
+        RedriveOptions options = new RedriveOptions(onlyThisGroup, refusing(AdminCaller.current()));
+        call.onLeader(() -> redriveHere(request, filter.get(), options, call));
     }
 
     /** A redrive appends to the original topic, so it needs the permission to publish there. */
-    private Refusing refusing(Operator operator) {
+    private RedriveGuard refusing(AdminCaller operator) {
         return topic -> !operator.isUser() || parts.rights().mayWrite(operator.user(), topic)
                 ? Optional.empty()
-                : Optional.of(operator.refusal(Right.to(Action.PUBLISH, Resource.TOPIC, topic)));
+                : Optional.of(operator.denialText(AccessPermission.to(Action.PUBLISH, Resource.TOPIC, topic)));
     }
 
     private void redriveHere(
-            RedriveRequest request, Filter filter, RedriveOptions options, OperatorCall<RedriveResponse> call) {
-        Consumer<Redriven> answer = redriven -> {
+            RedriveRequest request, MessageFilter filter, RedriveOptions options, AdminCall<RedriveResponse> call) {
+        Consumer<RedriveResult> answer = redriven -> {
             if (!redriven.leading()) {
-                call.refuseWithoutLeader();
+                call.rejectNoLeader();
                 return;
             }
-            call.answer(RedriveResponse.newBuilder()
+            call.respond(RedriveResponse.newBuilder()
                     .setStatus(
                             redriven.problem().isEmpty()
-                                    ? AdminAnswers.OK
-                                    : AdminAnswers.failedPrecondition(redriven.problem()))
+                                    ? AdminResponses.OK
+                                    : AdminResponses.failedPrecondition(redriven.problem()))
                     .setMoved(redriven.moved())
                     .build());
         };
@@ -128,8 +129,8 @@ record RedriveCommands(AdminParts parts) {
             parts.consuming().redrive(request.getGroup(), filter, max, options, answer);
             return;
         }
-        List<Letter> letters = request.getLettersList().stream()
-                .map(letter -> new Letter(
+        List<DeadLetterRef> letters = request.getLettersList().stream()
+                .map(letter -> new DeadLetterRef(
                         letter.getQueueId(),
                         letter.getOffset(),
                         letter.getOriginTopic(),
@@ -141,26 +142,26 @@ record RedriveCommands(AdminParts parts) {
     }
 
     /** Validates the group name and parses the filter. Rejects the request and returns empty if either is invalid. */
-    private static Optional<Filter> filter(String group, String tags, String sql, OperatorCall<?> call) {
+    private static Optional<MessageFilter> filter(String group, String tags, String sql, AdminCall<?> call) {
         Optional<String> problem = ResourceNames.groupProblem(group);
         if (problem.isEmpty()) {
             try {
-                return Optional.of(sql.isEmpty() ? Filter.ofTags(tags) : Filter.ofSql(sql));
+                return Optional.of(sql.isEmpty() ? MessageFilter.ofTags(tags) : MessageFilter.ofSql(sql));
             } catch (IllegalFilterException e) {
                 problem = Optional.of(String.valueOf(e.getMessage()));
             }
         }
-        call.end(AdminAnswers.invalid(problem.get()));
+        call.end(AdminResponses.invalid(problem.get()));
         return Optional.empty();
     }
 
-    void bury(BuryMessageRequest request, OperatorCall<BuryMessageResponse> call) {
+    void bury(BuryMessageRequest request, AdminCall<BuryMessageResponse> call) {
         if (!call.lacks(Feature.ATTEMPTS) && !call.isInvalid(ResourceNames.groupProblem(request.getGroup()))) {
-            call.lead(() -> buryHere(request, call));
+            call.onLeader(() -> buryHere(request, call));
         }
     }
 
-    private void buryHere(BuryMessageRequest request, OperatorCall<BuryMessageResponse> call) {
+    private void buryHere(BuryMessageRequest request, AdminCall<BuryMessageResponse> call) {
         Optional<String> ignored = parts.topics()
                 .topic(request.getTopic())
                 .flatMap(topic -> parts.leading()
@@ -170,27 +171,28 @@ record RedriveCommands(AdminParts parts) {
             return;
         }
         parts.consuming()
-                .bury(request.getGroup(), request.getTopic(), request.getQueueId(), request.getOffset(), buried -> {
-                    switch (buried.outcome()) {
-                        case DONE -> {
-                            log.info(
-                                    "an operator moved a message to the dead-letter queue group={} topic={} queueId={} offset={}",
-                                    request.getGroup(),
-                                    request.getTopic(),
-                                    request.getQueueId(),
-                                    request.getOffset());
-                            call.answer(done(buried));
-                        }
-                        case NOT_LEADING -> call.refuseWithoutLeader();
-                        case NOT_FOUND -> call.end(AdminAnswers.notFound(buried.problem()));
-                        case REFUSED -> call.end(AdminAnswers.failedPrecondition(buried.problem()));
-                    }
-                });
+                .deadLetter(
+                        request.getGroup(), request.getTopic(), request.getQueueId(), request.getOffset(), buried -> {
+                            switch (buried.outcome()) {
+                                case DONE -> {
+                                    log.info(
+                                            "an operator moved a message to the dead-letter queue group={} topic={} queueId={} offset={}",
+                                            request.getGroup(),
+                                            request.getTopic(),
+                                            request.getQueueId(),
+                                            request.getOffset());
+                                    call.respond(done(buried));
+                                }
+                                case NOT_LEADING -> call.rejectNoLeader();
+                                case NOT_FOUND -> call.end(AdminResponses.notFound(buried.problem()));
+                                case REFUSED -> call.end(AdminResponses.failedPrecondition(buried.problem()));
+                            }
+                        });
     }
 
-    private static BuryMessageResponse done(Buried buried) {
+    private static BuryMessageResponse done(MoveResult buried) {
         BuryMessageResponse.Builder response = BuryMessageResponse.newBuilder()
-                .setStatus(AdminAnswers.OK)
+                .setStatus(AdminResponses.OK)
                 .setMessageId(buried.messageId())
                 .setMessageGroup(buried.messageGroup())
                 .setClientId(buried.clientId())

@@ -19,7 +19,7 @@ import io.argosy.raft.RaftStatus;
 import io.argosy.raft.ReplicaId;
 import io.argosy.raft.ScrubStatus;
 import io.argosy.server.process.ServerVersion;
-import io.argosy.wire.route.ClusterView;
+import io.argosy.wire.route.DescribeClusterService;
 import java.time.InstantSource;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -32,48 +32,48 @@ final class ReplicaCommands {
 
     private static final int LOSSES_MAX = 100;
 
-    private final AdminParts parts;
-    private final FeatureCalls features;
+    private final AdminDependencies parts;
+    private final FeatureLevelCommands features;
     private final InstantSource clock;
     private final long startedMillis;
 
-    ReplicaCommands(AdminParts parts, FeatureCalls features, InstantSource clock) {
+    ReplicaCommands(AdminDependencies parts, FeatureLevelCommands features, InstantSource clock) {
         this.parts = parts;
         this.features = features;
         this.clock = clock;
         this.startedMillis = clock.millis();
     }
 
-    void bootstrap(BootstrapRequest request, OperatorCall<BootstrapResponse> call) {
+    void bootstrap(BootstrapRequest request, AdminCall<BootstrapResponse> call) {
         log.info("bootstrap requested group={}", parts.groupName());
         var unused = parts.node().bootstrap().whenComplete((uuid, failure) -> {
             if (failure == null) {
                 log.info("group created name={} uuid={}", parts.groupName(), uuid);
-                call.answer(BootstrapResponse.newBuilder()
-                        .setStatus(AdminAnswers.OK)
-                        .setGroupUuid(ClusterView.bytes(uuid))
+                call.respond(BootstrapResponse.newBuilder()
+                        .setStatus(AdminResponses.OK)
+                        .setGroupUuid(DescribeClusterService.bytes(uuid))
                         .build());
             } else {
-                call.end(bootstrapFailure(AdminAnswers.cause(failure)));
+                call.end(bootstrapFailure(AdminResponses.cause(failure)));
             }
         });
     }
 
     private AdminStatus bootstrapFailure(Throwable failure) {
         if (failure instanceof RaftNode.BootstrapException) {
-            return AdminAnswers.failedPrecondition(String.valueOf(failure.getMessage()));
+            return AdminResponses.failedPrecondition(String.valueOf(failure.getMessage()));
         }
         log.error("bootstrap failed", failure);
-        return AdminAnswers.status(AdminCode.ADMIN_CODE_INTERNAL, failure + "; see the log of this replica");
+        return AdminResponses.status(AdminCode.ADMIN_CODE_INTERNAL, failure + "; see the log of this replica");
     }
 
-    void describeReplica(DescribeReplicaRequest request, OperatorCall<DescribeReplicaResponse> call) {
+    void describeReplica(DescribeReplicaRequest request, AdminCall<DescribeReplicaResponse> call) {
         RaftStatus status = parts.node().status();
         DescribeReplicaResponse.Builder response = DescribeReplicaResponse.newBuilder()
-                .setStatus(AdminAnswers.OK)
+                .setStatus(AdminResponses.OK)
                 .setGroupName(parts.groupName())
                 .setReplicaId(status.self().value())
-                .setStoreUuid(ClusterView.bytes(status.storeUuid()))
+                .setStoreUuid(DescribeClusterService.bytes(status.storeUuid()))
                 .setRole(role(status))
                 .setTerm(status.term())
                 .setLeaderId(status.leader().map(ReplicaId::value).orElse(0))
@@ -86,7 +86,7 @@ final class ReplicaCommands {
                 .setDiskState(status.failure().orElse(status.diskFull() ? "FULL" : status.diskSlow() ? "SLOW" : "OK"))
                 .setUptimeMillis(clock.millis() - startedMillis)
                 .setVersion(ServerVersion.current());
-        status.groupUuid().map(ClusterView::bytes).ifPresent(response::setGroupUuid);
+        status.groupUuid().map(DescribeClusterService::bytes).ifPresent(response::setGroupUuid);
         status.peers()
                 .forEach(peer -> response.addPeers(PeerProgress.newBuilder()
                         .setReplicaId(peer.id().value())
@@ -112,7 +112,7 @@ final class ReplicaCommands {
                         .setTotalBytes(catchup.totalBytes())));
         status.handingOverTo().ifPresent(to -> response.setHandingOverTo(to.value()));
         status.membership().ifPresent(membership -> {
-            membership.members().forEach(member -> response.addMembers(AdminAnswers.info(member, membership)));
+            membership.members().forEach(member -> response.addMembers(AdminResponses.info(member, membership)));
             membership.retired().forEach(id -> response.addRetiredIds(id.value()));
             response.setFlush(membership.isAsync() ? FlushMode.FLUSH_MODE_ASYNC : FlushMode.FLUSH_MODE_FSYNC);
         });
@@ -128,7 +128,7 @@ final class ReplicaCommands {
         addUnread(response);
         parts.more().accept(response);
         features.describe(response);
-        call.answer(response.build());
+        call.respond(response.build());
     }
 
     /**
@@ -166,20 +166,20 @@ final class ReplicaCommands {
         return learner ? "LEARNER" : "STRANGER";
     }
 
-    void scrub(ScrubRequest request, OperatorCall<ScrubResponse> call) {
+    void scrub(ScrubRequest request, AdminCall<ScrubResponse> call) {
 
         if (request.getBegin() && request.getBytesPerSecond() < 0) {
-            call.end(AdminAnswers.invalid("the scrub rate in bytes per second must be below " + Long.MAX_VALUE));
+            call.end(AdminResponses.invalid("the scrub rate in bytes per second must be below " + Long.MAX_VALUE));
             return;
         }
         // Read the status before starting: the caller waits until the number of finished scrubs exceeds this value.
-        ScrubStatus now = parts.node().scrubbed();
+        ScrubStatus now = parts.node().scrubStatus();
         if (request.getBegin()) {
             log.info("scrub requested bytesPerSecond={}", request.getBytesPerSecond());
             parts.node().scrub(request.getBytesPerSecond());
         }
-        call.answer(ScrubResponse.newBuilder()
-                .setStatus(AdminAnswers.OK)
+        call.respond(ScrubResponse.newBuilder()
+                .setStatus(AdminResponses.OK)
                 .setReplicaId(parts.node().status().self().value())
                 .setRunning(now.running())
                 .setFinished(now.finished())

@@ -1,20 +1,20 @@
 package io.argosy.broker.protocol.admin;
 
-import io.argosy.broker.state.command.ChangeTime;
 import io.argosy.broker.state.command.ConfigureTopic;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
-import io.argosy.broker.state.command.OldRetention;
-import io.argosy.broker.state.command.SpreadTopic;
-import io.argosy.broker.state.command.SpreadTopic.Reader;
+import io.argosy.broker.state.command.ExtendTopicToGroup;
+import io.argosy.broker.state.command.ExtendTopicToGroup.Subscriber;
+import io.argosy.broker.state.command.FullLogPolicy;
+import io.argosy.broker.state.command.RetentionGracePeriod;
+import io.argosy.broker.state.command.SettingsTimestamp;
 import io.argosy.broker.state.command.TopicPermission;
 import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.command.TopicType;
-import io.argosy.broker.state.command.WhenFull;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.queue.QueueIndex;
+import io.argosy.broker.state.topic.TopicCommandOutcome;
 import io.argosy.broker.state.topic.TopicLimits;
-import io.argosy.broker.state.topic.TopicOutcome;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminStatus;
@@ -31,8 +31,8 @@ import io.argosy.proto.v1.ListTopicsResponse;
 import io.argosy.proto.v1.QueueInfo;
 import io.argosy.proto.v1.SpreadTopicRequest;
 import io.argosy.proto.v1.TopicInfo;
-import io.argosy.wire.access.Right.Action;
-import io.argosy.wire.access.Right.Resource;
+import io.argosy.wire.access.AccessPermission.Action;
+import io.argosy.wire.access.AccessPermission.Resource;
 import io.argosy.wire.name.ResourceNames;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -43,7 +43,7 @@ import java.util.OptionalLong;
 import java.util.stream.IntStream;
 
 /** Handles the admin requests that create, spread, alter, delete, list and describe topics. */
-record TopicCommands(AdminParts parts, InstantSource clock) {
+record TopicCommands(AdminDependencies parts, InstantSource clock) {
 
     /**
      * The number of queues sampled for a topic's newest message. Each costs a store lookup, and producers use all
@@ -59,22 +59,23 @@ record TopicCommands(AdminParts parts, InstantSource clock) {
 
     private static final int SPREAD_BYTES_MAX = 1 << 20;
 
-    private static final AdminStatus TOO_MANY_QUEUES = AdminAnswers.failedPrecondition(
+    private static final AdminStatus TOO_MANY_QUEUES = AdminResponses.failedPrecondition(
             "the broker group has reached its maximum number of queues: delete unused topics, or use"
                     + " another broker group");
 
-    void createTopic(CreateTopicRequest request, OperatorCall<CreateTopicResponse> call) {
+    void createTopic(CreateTopicRequest request, AdminCall<CreateTopicResponse> call) {
         int queueCount = request.getQueueCount() == 0
                 ? parts.leading().topicDefaults().autoCreate().queueCount()
                 : request.getQueueCount();
         Duration retention = request.getRetentionMillis() == 0
                 ? parts.leading().topicDefaults().retention()
                 : Duration.ofMillis(request.getRetentionMillis());
-        WhenFull whenFull = TopicWords.whenFull(request.getWhenFull()).orElse(WhenFull.DELETE_OLDEST);
-        if (whenFull != WhenFull.DELETE_OLDEST && call.lacks(Feature.SETTINGS)) {
+        FullLogPolicy whenFull =
+                TopicProtoConverter.whenFull(request.getWhenFull()).orElse(FullLogPolicy.DELETE_OLDEST);
+        if (whenFull != FullLogPolicy.DELETE_OLDEST && call.lacks(Feature.SETTINGS)) {
             return;
         }
-        TopicType type = TopicWords.type(request.getType()).orElse(TopicType.NORMAL);
+        TopicType type = TopicProtoConverter.type(request.getType()).orElse(TopicType.NORMAL);
         if (type != TopicType.NORMAL && call.lacks(Feature.ORDER)) {
             return;
         }
@@ -83,16 +84,16 @@ record TopicCommands(AdminParts parts, InstantSource clock) {
         if (call.isInvalid(problem)) {
             return;
         }
-        boolean chosen = request.getRetentionMillis() != 0 || whenFull != WhenFull.DELETE_OLDEST;
-        long changedMillis = chosen ? call.changeTime(ChangeTime.CREATION, clock.millis()) : 0;
+        boolean chosen = request.getRetentionMillis() != 0 || whenFull != FullLogPolicy.DELETE_OLDEST;
+        long changedMillis = chosen ? call.changeTime(SettingsTimestamp.CREATION, clock.millis()) : 0;
         call.change(
                 new CreateTopic(
                         clock.millis(), request.getName(), queueCount, retention, whenFull, type, changedMillis),
-                TopicOutcome.class,
+                TopicCommandOutcome.class,
                 this::created);
     }
 
-    void spreadTopic(SpreadTopicRequest request, OperatorCall<CreateTopicResponse> call) {
+    void spreadTopic(SpreadTopicRequest request, AdminCall<CreateTopicResponse> call) {
         if (call.lacks(Feature.SPREAD)) {
             return;
         }
@@ -105,23 +106,24 @@ record TopicCommands(AdminParts parts, InstantSource clock) {
             return;
         }
         TopicSettings settings = new TopicSettings(
-                TopicWords.whenFull(like.getWhenFull()).or(() -> Optional.of(WhenFull.DELETE_OLDEST)),
+                TopicProtoConverter.whenFull(like.getWhenFull()).or(() -> Optional.of(FullLogPolicy.DELETE_OLDEST)),
                 Optional.of(retention),
                 Optional.empty(),
-                TopicWords.permission(like.getPermission()).or(() -> Optional.of(TopicPermission.READ_WRITE)),
+                TopicProtoConverter.permission(like.getPermission()).or(() -> Optional.of(TopicPermission.READ_WRITE)),
                 OptionalInt.of(like.getQueueCount()),
                 OptionalInt.empty(),
                 like.getChangedMillis() == 0 ? 0 : call.changeTime(like.getChangedMillis(), clock.millis()));
-        List<Reader> readers =
-                request.getReadersList().stream().map(TopicWords::reader).toList();
+        List<Subscriber> readers = request.getReadersList().stream()
+                .map(TopicProtoConverter::reader)
+                .toList();
         call.change(
-                new SpreadTopic(clock.millis(), request.getName(), settings, readers),
-                TopicOutcome.class,
+                new ExtendTopicToGroup(clock.millis(), request.getName(), settings, readers),
+                TopicCommandOutcome.class,
                 this::created);
     }
 
     private static Optional<String> spreadProblem(SpreadTopicRequest request) {
-        if (TopicWords.type(request.getLike().getType()).equals(Optional.of(TopicType.FIFO))) {
+        if (TopicProtoConverter.type(request.getLike().getType()).equals(Optional.of(TopicType.FIFO))) {
             return Optional.of("a FIFO topic must be hosted on one broker group, because order is not preserved across"
                     + " broker groups");
         }
@@ -141,15 +143,15 @@ record TopicCommands(AdminParts parts, InstantSource clock) {
                 .findFirst();
     }
 
-    private CreateTopicResponse created(TopicOutcome outcome) {
+    private CreateTopicResponse created(TopicCommandOutcome outcome) {
         CreateTopicResponse.Builder response = CreateTopicResponse.newBuilder();
-        if (outcome instanceof TopicOutcome.Created created) {
-            response.setStatus(AdminAnswers.OK).setTopic(AdminAnswers.info(created.topic(), clock.millis()));
-        } else if (outcome instanceof TopicOutcome.Exists exists) {
+        if (outcome instanceof TopicCommandOutcome.Created created) {
+            response.setStatus(AdminResponses.OK).setTopic(AdminResponses.info(created.topic(), clock.millis()));
+        } else if (outcome instanceof TopicCommandOutcome.Exists exists) {
             String why = "topic " + exists.topic().name() + " already exists with "
                     + exists.topic().queueCount() + " queues; 'argosy topic describe' shows its settings";
-            response.setStatus(AdminAnswers.status(AdminCode.ADMIN_CODE_ALREADY_EXISTS, why))
-                    .setTopic(AdminAnswers.info(exists.topic(), clock.millis()));
+            response.setStatus(AdminResponses.status(AdminCode.ADMIN_CODE_ALREADY_EXISTS, why))
+                    .setTopic(AdminResponses.info(exists.topic(), clock.millis()));
         } else {
             response.setStatus(failure(outcome));
         }
@@ -157,27 +159,27 @@ record TopicCommands(AdminParts parts, InstantSource clock) {
     }
 
     /** Returns the status for the outcome of a topic command that was not applied. */
-    private static AdminStatus failure(TopicOutcome outcome) {
-        if (outcome instanceof TopicOutcome.Missing missing) {
+    private static AdminStatus failure(TopicCommandOutcome outcome) {
+        if (outcome instanceof TopicCommandOutcome.Missing missing) {
             return noSuchTopic(missing.name());
         }
-        if (outcome instanceof TopicOutcome.TooManyQueues) {
+        if (outcome instanceof TopicCommandOutcome.TooManyQueues) {
             return TOO_MANY_QUEUES;
         }
         throw new AssertionError(outcome);
     }
 
-    void alterTopic(AlterTopicRequest request, OperatorCall<AlterTopicResponse> call) {
+    void alterTopic(AlterTopicRequest request, AdminCall<AlterTopicResponse> call) {
         if (call.lacks(Feature.SETTINGS)) {
             return;
         }
         Optional<Duration> retention =
                 Optional.of(Duration.ofMillis(request.getRetentionMillis())).filter(time -> !time.isZero());
         TopicSettings settings = new TopicSettings(
-                TopicWords.whenFull(request.getWhenFull()),
+                TopicProtoConverter.whenFull(request.getWhenFull()),
                 retention,
-                TopicWords.type(request.getType()),
-                TopicWords.permission(request.getPermission()),
+                TopicProtoConverter.type(request.getType()),
+                TopicProtoConverter.permission(request.getPermission()),
                 request.getQueueCount() == 0 ? OptionalInt.empty() : OptionalInt.of(request.getQueueCount()),
                 OptionalInt.empty());
         if (!settings.isOfLevel2() && call.lacks(Feature.ORDER)) {
@@ -195,10 +197,10 @@ record TopicCommands(AdminParts parts, InstantSource clock) {
             return;
         }
         long now = clock.millis();
-        OldRetention old = retention.isEmpty() || request.getAtOnce() || !call.canBeUndone()
-                ? OldRetention.NONE
-                : OldRetention.forAnHour(now);
-        long tooOld = old.equals(OldRetention.NONE)
+        RetentionGracePeriod old = retention.isEmpty() || request.getAtOnce() || !call.canBeUndone()
+                ? RetentionGracePeriod.NONE
+                : RetentionGracePeriod.forAnHour(now);
+        long tooOld = old.equals(RetentionGracePeriod.NONE)
                 ? 0
                 : storedBefore(request.getName(), old.untilMillis() - request.getRetentionMillis());
         long changedMillis = call.changeTime(request.getChangedMillis(), now);
@@ -206,8 +208,8 @@ record TopicCommands(AdminParts parts, InstantSource clock) {
                 new ConfigureTopic(
                         now,
                         request.getName(),
-                        settings.changedAt(changedMillis).keeping(old)),
-                TopicOutcome.class,
+                        settings.changedAt(changedMillis).withGrace(old)),
+                TopicCommandOutcome.class,
                 outcome -> altered(outcome, now, tooOld));
     }
 
@@ -222,59 +224,59 @@ record TopicCommands(AdminParts parts, InstantSource clock) {
                 .sum();
     }
 
-    private static AlterTopicResponse altered(TopicOutcome outcome, long nowMillis, long tooOld) {
+    private static AlterTopicResponse altered(TopicCommandOutcome outcome, long nowMillis, long tooOld) {
         AlterTopicResponse.Builder response = AlterTopicResponse.newBuilder();
-        if (outcome instanceof TopicOutcome.Altered altered) {
-            return response.setStatus(AdminAnswers.OK)
-                    .setTopic(AdminAnswers.info(altered.topic(), nowMillis))
+        if (outcome instanceof TopicCommandOutcome.Altered altered) {
+            return response.setStatus(AdminResponses.OK)
+                    .setTopic(AdminResponses.info(altered.topic(), nowMillis))
                     .setTooOldThen(nowMillis < altered.topic().oldRetention().untilMillis() ? tooOld : 0)
                     .build();
         }
         return response.setStatus(failure(outcome)).build();
     }
 
-    void deleteTopic(DeleteTopicRequest request, OperatorCall<DeleteTopicResponse> call) {
+    void deleteTopic(DeleteTopicRequest request, AdminCall<DeleteTopicResponse> call) {
         long now = clock.millis();
         long untilMillis = call.deletedUntil(request.getForGood(), now);
         call.change(
                 new DeleteTopic(now, request.getName(), untilMillis),
-                TopicOutcome.class,
+                TopicCommandOutcome.class,
                 outcome -> deleted(outcome, untilMillis));
     }
 
-    private static DeleteTopicResponse deleted(TopicOutcome outcome, long untilMillis) {
+    private static DeleteTopicResponse deleted(TopicCommandOutcome outcome, long untilMillis) {
         DeleteTopicResponse.Builder response = DeleteTopicResponse.newBuilder();
-        return outcome instanceof TopicOutcome.Deleted
-                ? response.setStatus(AdminAnswers.OK)
+        return outcome instanceof TopicCommandOutcome.Deleted
+                ? response.setStatus(AdminResponses.OK)
                         .setUntilMillis(untilMillis)
                         .build()
                 : response.setStatus(failure(outcome)).build();
     }
 
-    void listTopics(ListTopicsRequest request, OperatorCall<ListTopicsResponse> call) {
-        Operator operator = Operator.current();
+    void listTopics(ListTopicsRequest request, AdminCall<ListTopicsResponse> call) {
+        AdminCaller operator = AdminCaller.current();
         List<TopicView> after = parts.topics().all().stream()
                 .filter(topic -> topic.name().compareTo(request.getAfter()) > 0)
                 .filter(topic -> operator.seesTopic(topic.name()))
-                .limit(AdminAnswers.page(request.getLimit()) + 1L)
+                .limit(AdminResponses.pageSize(request.getLimit()) + 1L)
                 .toList();
         ListTopicsResponse.Builder response = ListTopicsResponse.newBuilder()
-                .setStatus(AdminAnswers.OK)
-                .setMore(after.size() > AdminAnswers.page(request.getLimit()));
-        List<TopicView> page = after.subList(0, Math.min(after.size(), AdminAnswers.page(request.getLimit())));
-        page.stream().map(topic -> AdminAnswers.info(topic, clock.millis())).forEach(response::addTopics);
+                .setStatus(AdminResponses.OK)
+                .setMore(after.size() > AdminResponses.pageSize(request.getLimit()));
+        List<TopicView> page = after.subList(0, Math.min(after.size(), AdminResponses.pageSize(request.getLimit())));
+        page.stream().map(topic -> AdminResponses.info(topic, clock.millis())).forEach(response::addTopics);
         ListTopicsResponse settings = response.build();
         if (!request.getFigures()) {
-            call.answer(settings);
+            call.respond(settings);
             return;
         }
-        call.leadOr(settings, () -> {
-            page.stream().map(new Figures(parts)::ofTopic).forEach(response::addFigures);
-            call.answer(response.build());
+        call.onLeaderOr(settings, () -> {
+            page.stream().map(new TopicAndGroupStatistics(parts)::ofTopic).forEach(response::addFigures);
+            call.respond(response.build());
         });
     }
 
-    void describeTopic(DescribeTopicRequest request, OperatorCall<DescribeTopicResponse> call) {
+    void describeTopic(DescribeTopicRequest request, AdminCall<DescribeTopicResponse> call) {
         Optional<TopicView> found = parts.topics().topic(request.getName());
         if (found.isEmpty()) {
             call.end(noSuchTopic(request.getName()));
@@ -282,8 +284,8 @@ record TopicCommands(AdminParts parts, InstantSource clock) {
         }
         TopicView topic = found.get();
         DescribeTopicResponse.Builder response = DescribeTopicResponse.newBuilder()
-                .setStatus(AdminAnswers.OK)
-                .setTopic(AdminAnswers.info(topic, clock.millis()))
+                .setStatus(AdminResponses.OK)
+                .setTopic(AdminResponses.info(topic, clock.millis()))
                 .setCanComeBack(call.canBeUndone());
         for (int queueId = 0; queueId < topic.queueCount(); queueId++) {
             response.addQueues(QueueInfo.newBuilder()
@@ -295,21 +297,21 @@ record TopicCommands(AdminParts parts, InstantSource clock) {
             addUse(topic, response);
         }
         if (request.getWithReaders()) {
-            Operator operator = Operator.current();
-            List<Reader> readers = parts.state().progress().readers(topic.topicId());
+            AdminCaller operator = AdminCaller.current();
+            List<Subscriber> readers = parts.state().progress().readers(topic.topicId());
             readers.stream()
                     .filter(reader -> operator.seesGroup(reader.group()))
-                    .forEach(reader -> response.addReaders(TopicWords.told(reader)));
+                    .forEach(reader -> response.addReaders(TopicProtoConverter.toProto(reader)));
             response.setAllReaders(response.getReadersCount() == readers.size()
                     && operator.may(Action.MANAGE, Resource.TOPIC, topic.name()));
         }
-        call.answer(response.build());
+        call.respond(response.build());
     }
 
     private void addUse(TopicView topic, DescribeTopicResponse.Builder response) {
-        Operator operator = Operator.current();
+        AdminCaller operator = AdminCaller.current();
         parts.state().progress().readers(topic.topicId()).stream()
-                .map(Reader::group)
+                .map(Subscriber::group)
                 .filter(operator::seesGroup)
                 .forEach(response::addConsumerGroups);
         IntStream.range(0, Math.min(topic.queueCount(), QUEUES_LOOKED_AT_MAX))
@@ -317,14 +319,15 @@ record TopicCommands(AdminParts parts, InstantSource clock) {
                 .flatMapToLong(OptionalLong::stream)
                 .max()
                 .ifPresent(newest -> response.setNewestMessageAgeMillis(Math.max(0, clock.millis() - newest)));
-        WaitingCounts.OfTopic waiting =
-                new WaitingCounts(parts.state().waiting(), TimerCommands.LOOKS_MAX).ofTopic(topic.topicId());
+        PendingMessageCounter.TopicCounts waiting = new PendingMessageCounter(
+                        parts.state().pending(), DelayedMessageCommands.LOOKUPS_MAX)
+                .ofTopic(topic.topicId());
         response.setWaitingMessages(waiting.messages())
                 .setOpenTransactions(waiting.transactions())
                 .setMoreWaiting(waiting.more());
     }
 
     static AdminStatus noSuchTopic(String name) {
-        return AdminAnswers.notFound("there is no topic " + name + "; run 'argosy topic list' to list the topics");
+        return AdminResponses.notFound("there is no topic " + name + "; run 'argosy topic list' to list the topics");
     }
 }

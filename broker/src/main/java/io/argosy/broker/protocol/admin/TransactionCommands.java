@@ -1,9 +1,9 @@
 package io.argosy.broker.protocol.admin;
 
 import io.argosy.broker.api.RecallHandle;
-import io.argosy.broker.leader.timer.OrphanChecks;
-import io.argosy.broker.state.command.Until;
-import io.argosy.broker.state.pending.WaitingMessage;
+import io.argosy.broker.leader.timer.TransactionCheckScheduler;
+import io.argosy.broker.state.command.EnqueueCondition;
+import io.argosy.broker.state.pending.PendingMessage;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminStatus;
 import io.argosy.proto.v1.FinishTransactionRequest;
@@ -16,30 +16,30 @@ import java.util.List;
 import java.util.Optional;
 
 /** Handles the admin requests that list, commit and roll back open transactions. */
-record TransactionCommands(AdminParts parts, InstantSource clock) {
+record TransactionCommands(AdminDependencies parts, InstantSource clock) {
 
     /**
      * Lists the open transactions. Only the leader knows their status checks, so without a leader the response contains
      * only this replica's applied state.
      */
-    void list(ListTransactionsRequest request, OperatorCall<ListTransactionsResponse> call) {
-        int limit = AdminAnswers.page(request.getLimit());
+    void list(ListTransactionsRequest request, AdminCall<ListTransactionsResponse> call) {
+        int limit = AdminResponses.pageSize(request.getLimit());
         long nowMillis = clock.millis();
         ListTransactionsResponse.Builder response = ListTransactionsResponse.newBuilder();
-        ContentRights rights = new ContentRights(Operator.current(), parts.topics());
+        MessageVisibility rights = new MessageVisibility(AdminCaller.current(), parts.topics());
         boolean[] more = {false};
         int[] looks = {0};
-        parts.state().waiting().scanHalves(0, Long.MAX_VALUE, half -> {
-            boolean parked = OrphanChecks.isParked(nowMillis - half.millis());
+        parts.state().pending().scanHalves(0, Long.MAX_VALUE, half -> {
+            boolean parked = TransactionCheckScheduler.isParked(nowMillis - half.millis());
             if (request.getParked() && !parked) {
                 return false; // All remaining transactions are younger.
             }
-            if (response.getTransactionsCount() == limit || looks[0]++ == TimerCommands.LOOKS_MAX) {
+            if (response.getTransactionsCount() == limit || looks[0]++ == DelayedMessageCommands.LOOKUPS_MAX) {
                 more[0] = true;
                 return false;
             }
             parts.state()
-                    .waiting()
+                    .pending()
                     .find(half.ticket())
                     .filter(message -> rights.sees(message.topicId()))
                     .ifPresent(message -> response.addTransactions(info(message, nowMillis, parked, rights)));
@@ -48,7 +48,7 @@ record TransactionCommands(AdminParts parts, InstantSource clock) {
         response.setStatus(listed(request, response.getTransactionsCount(), more[0]));
         ListTransactionsResponse here = response.build();
         response.getTransactionsBuilderList().forEach(each -> each.setWithoutLeader(true));
-        call.leadOr(response.build(), () -> call.answer(here));
+        call.onLeaderOr(response.build(), () -> call.respond(here));
     }
 
     /**
@@ -58,14 +58,15 @@ record TransactionCommands(AdminParts parts, InstantSource clock) {
      */
     static AdminStatus listed(ListTransactionsRequest request, int listed, boolean more) {
         return more && listed < request.getLimit()
-                ? AdminAnswers.status(
+                ? AdminResponses.status(
                         AdminCode.ADMIN_CODE_OK,
                         "only the oldest " + listed + " open transactions are listed, but there are more")
-                : AdminAnswers.OK;
+                : AdminResponses.OK;
     }
 
-    private TransactionInfo info(WaitingMessage half, long nowMillis, boolean parked, ContentRights rights) {
-        WaitingContent content = WaitingContent.of(half, parts.leading().bodies());
+    private TransactionInfo info(PendingMessage half, long nowMillis, boolean parked, MessageVisibility rights) {
+        PendingMessageSummary content =
+                PendingMessageSummary.of(half, parts.leading().bodies());
         long ageMillis = Math.max(0, nowMillis - half.dueMillis());
         return TransactionInfo.newBuilder()
                 .setTopic(parts.topics().nameOf(half.topicId()))
@@ -76,26 +77,30 @@ record TransactionCommands(AdminParts parts, InstantSource clock) {
                 .setNextCheckMillis(parts.askedTransactions().nextCheckMillis(half))
                 .setParked(parked)
                 .setTransactionId(new RecallHandle(
-                                parts.groupName(), half.topicId(), new Until.Commit(), half.ticket(), content.id())
+                                parts.groupName(),
+                                half.topicId(),
+                                new EnqueueCondition.Commit(),
+                                half.ticket(),
+                                content.id())
                         .encode())
                 .build();
     }
 
-    void finish(FinishTransactionRequest request, OperatorCall<FinishTransactionResponse> call) {
+    void finish(FinishTransactionRequest request, AdminCall<FinishTransactionResponse> call) {
         Optional<RecallHandle> id = RecallHandle.decode(request.getTransactionId());
         if (id.isEmpty() || !id.get().brokerGroup().equals(parts.groupName())) {
-            call.end(AdminAnswers.invalid(
+            call.end(AdminResponses.invalid(
                     id.isEmpty()
                             ? "invalid transaction ID: run 'argosy txn list' to list the transactions"
                             : "the transaction belongs to broker group "
                                     + id.get().brokerGroup() + ": select that broker group with --broker-group"));
             return;
         }
-        call.lead(() -> finishHere(id.get(), request, call));
+        call.onLeader(() -> finishHere(id.get(), request, call));
     }
 
     private void finishHere(
-            RecallHandle id, FinishTransactionRequest request, OperatorCall<FinishTransactionResponse> call) {
+            RecallHandle id, FinishTransactionRequest request, AdminCall<FinishTransactionResponse> call) {
         parts.leading()
                 .transactionEnds()
                 .end(
@@ -103,25 +108,25 @@ record TransactionCommands(AdminParts parts, InstantSource clock) {
                         request.getCommit(),
                         ended -> call.end(
                                 switch (ended) {
-                                    case DONE -> AdminAnswers.OK;
+                                    case DONE -> AdminResponses.OK;
                                     case OPPOSITE ->
-                                        AdminAnswers.failedPrecondition("the transaction was "
+                                        AdminResponses.failedPrecondition("the transaction was "
                                                 + (request.getCommit() ? "rolled back" : "committed")
                                                 + " already");
                                     case UNKNOWN_TRANSACTION ->
-                                        AdminAnswers.notFound(
+                                        AdminResponses.notFound(
                                                 "the transaction is not open: it ended so long ago that the broker no longer knows its outcome");
                                     case ELSEWHERE ->
-                                        AdminAnswers.invalid("the transaction belongs to another broker group");
+                                        AdminResponses.invalid("the transaction belongs to another broker group");
                                     case BUSY ->
-                                        AdminAnswers.failedPrecondition(
+                                        AdminResponses.failedPrecondition(
                                                 "the log is not accepting writes at the moment: try again");
                                     case UNREADABLE ->
-                                        AdminAnswers.failedPrecondition(
+                                        AdminResponses.failedPrecondition(
                                                 "the leader cannot read the transaction's message at the moment: try again");
-                                    case NOT_LEADER -> AdminAnswers.noLeader(parts.groupName());
+                                    case NOT_LEADER -> AdminResponses.noLeader(parts.groupName());
                                     case OUTCOME_UNKNOWN ->
-                                        AdminAnswers.status(
+                                        AdminResponses.status(
                                                 AdminCode.ADMIN_CODE_UNKNOWN_OUTCOME,
                                                 "the leader changed during the request: it is safe to try again");
                                 }));

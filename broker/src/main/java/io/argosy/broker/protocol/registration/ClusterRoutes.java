@@ -11,17 +11,17 @@ import java.util.stream.Stream;
  *
  * @param own the routes of this broker's own group
  */
-public record ClusterRoutes(RouteSource own, OtherGroups others) implements RouteSource {
+public record ClusterRoutes(RouteSource own, BrokerGroupRouteCache others) implements RouteSource {
 
     @Override
-    public List<Group> groups() {
+    public List<BrokerGroup> groups() {
         return Stream.concat(ownGroups().stream(), others.groups().stream())
-                .sorted(Comparator.comparing(Group::name))
+                .sorted(Comparator.comparing(BrokerGroup::name))
                 .toList();
     }
 
     @Override
-    public List<Group> ownGroups() {
+    public List<BrokerGroup> ownGroups() {
         return own.groups().stream().map(this::judged).toList();
     }
 
@@ -29,12 +29,14 @@ public record ClusterRoutes(RouteSource own, OtherGroups others) implements Rout
      * Treats the local group as available unless a name server reports otherwise. During an election, a replica cannot
      * tell whether its group has lost the majority.
      */
-    private Group judged(Group group) {
-        return !group.answers() && others.own().map(Group::answers).orElse(true) ? group.answering() : group;
+    private BrokerGroup judged(BrokerGroup group) {
+        return !group.available() && others.own().map(BrokerGroup::available).orElse(true)
+                ? group.asAvailable()
+                : group;
     }
 
     @Override
-    public List<Group> otherGroups() {
+    public List<BrokerGroup> otherGroups() {
         return others.groups();
     }
 
@@ -59,14 +61,14 @@ public record ClusterRoutes(RouteSource own, OtherGroups others) implements Rout
 
     @Override
     public boolean isFifo(String topic) {
-        return own.isFifo(topic) || others.places(topic).stream().anyMatch(Place::isFifo);
+        return own.isFifo(topic) || others.places(topic).stream().anyMatch(TopicQueues::isFifo);
     }
 
     @Override
-    public List<Place> places(String topic) {
-        Stream<Place> here = own.places(topic).stream()
-                .map(place ->
-                        new Place(judged(place.group()), place.queueCount(), place.acceptTypes(), place.permission()));
+    public List<TopicQueues> places(String topic) {
+        Stream<TopicQueues> here = own.places(topic).stream()
+                .map(place -> new TopicQueues(
+                        judged(place.group()), place.queueCount(), place.acceptTypes(), place.permission()));
         return Stream.concat(here, others.places(topic).stream())
                 .sorted(Comparator.comparing(place -> place.group().name()))
                 .toList();

@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
  * second time and break the order of its message groups.
  *
  * <p>The file {@code fifo-topics} in the data directory has one line per topic: its name, a space and the broker group.
- * Confined to the thread of {@link OtherGroups}.
+ * Confined to the thread of {@link BrokerGroupRouteCache}.
  */
 final class FifoTopicLocations {
 

@@ -1,6 +1,6 @@
 package io.argosy.broker.protocol.registration;
 
-import io.argosy.broker.protocol.registration.NameServerState.Standing;
+import io.argosy.broker.protocol.registration.NameServerState.RegistrationStatus;
 import io.argosy.proto.v1.Delta;
 import io.argosy.proto.v1.GroupFence;
 import io.argosy.proto.v1.RegistrationAck;
@@ -38,8 +38,8 @@ final class NameServerLink {
     private final Supplier<Optional<RegistrationUpdate>> fullState;
     private final Runnable accepted;
 
-    private Optional<Attempt> attempt = Optional.empty();
-    private String lastTrouble = "";
+    private Optional<ConnectionAttempt> attempt = Optional.empty();
+    private String lastLogged = "";
     private volatile NameServerState state;
 
     /**
@@ -59,7 +59,7 @@ final class NameServerLink {
         this.thread = thread;
         this.fullState = fullState;
         this.accepted = accepted;
-        this.state = new NameServerState(address, Standing.UNREACHABLE, "not asked yet");
+        this.state = new NameServerState(address, RegistrationStatus.UNREACHABLE, "not asked yet");
     }
 
     /** Returns the registration state. Callable from any thread. */
@@ -68,21 +68,21 @@ final class NameServerLink {
     }
 
     /** Sends a heartbeat, or reconnects if the stream is down. */
-    void beat(TopicHistory history, GroupFence fence) {
+    void heartbeat(TopicChangeHistory history, GroupFence fence) {
         if (attempt.isEmpty()) {
             connect();
             return;
         }
-        attempt.get().beat(history, fence);
+        attempt.get().sendBeat(history, fence);
     }
 
     /** Sends the topic changes since the last update. */
-    void tellChanges(TopicHistory history, GroupFence fence) {
-        attempt.ifPresent(current -> current.tellChanges(history, fence));
+    void sendChanges(TopicChangeHistory history, GroupFence fence) {
+        attempt.ifPresent(current -> current.reportChanges(history, fence));
     }
 
     /** Makes the next update contain the full state instead of a delta. */
-    void tellEverythingNext() {
+    void sendFullNext() {
         attempt.ifPresent(current -> current.fullNext = true);
     }
 
@@ -90,21 +90,21 @@ final class NameServerLink {
     void disconnect() {
         if (attempt.isPresent()) {
             log.info("no longer registered with name server address={}", address);
-            lastTrouble = "";
-            state = new NameServerState(address, Standing.UNREACHABLE, "nothing is registered");
+            lastLogged = "";
+            state = new NameServerState(address, RegistrationStatus.UNREACHABLE, "nothing is registered");
             close();
             attempt = Optional.empty();
         }
     }
 
     void close() {
-        attempt.ifPresent(Attempt::end);
+        attempt.ifPresent(ConnectionAttempt::end);
     }
 
     private void connect() {
         ManagedChannel channel =
                 prover.connect(InetSocketAddress.createUnresolved(address.host(), address.port()), ACK_BYTES_MAX);
-        Attempt begun = new Attempt(channel);
+        ConnectionAttempt begun = new ConnectionAttempt(channel);
         attempt = Optional.of(begun);
         var unused = prover.prove(channel)
                 .whenComplete((proved, failure) -> thread.execute(() -> {
@@ -117,26 +117,26 @@ final class NameServerLink {
     }
 
     /** One connection attempt and the stream that it opens. */
-    private final class Attempt implements StreamObserver<RegistrationAck> {
+    private final class ConnectionAttempt implements StreamObserver<RegistrationAck> {
 
         private final ManagedChannel channel;
         private Optional<StreamObserver<RegistrationUpdate>> stream = Optional.empty();
-        private long toldVersion;
+        private long sentVersion;
         private boolean fullNext = true;
         private int unanswered;
 
-        Attempt(ManagedChannel channel) {
+        ConnectionAttempt(ManagedChannel channel) {
             this.channel = channel;
         }
 
         void open() {
             if (current()) {
                 stream = Optional.of(RegistrationGrpc.newStub(channel).register(this));
-                tellEverything();
+                sendFullState();
             }
         }
 
-        void beat(TopicHistory history, GroupFence fence) {
+        void sendBeat(TopicChangeHistory history, GroupFence fence) {
             if (stream.isEmpty()) {
                 return;
             }
@@ -146,47 +146,47 @@ final class NameServerLink {
                         .asRuntimeException());
                 return;
             }
-            if (!tellChanges(history, fence)) {
+            if (!reportChanges(history, fence)) {
                 send(RegistrationUpdate.newBuilder()
                         .setHeartbeat(RegistrationHeartbeat.newBuilder()
                                 .setFence(fence)
-                                .setTopicsVersion(toldVersion))
+                                .setTopicsVersion(sentVersion))
                         .build());
             }
         }
 
         /** Sends the pending changes, and returns whether there were any. */
-        boolean tellChanges(TopicHistory history, GroupFence fence) {
-            if (stream.isEmpty() || !(fullNext || history.hasNewerThan(toldVersion))) {
+        boolean reportChanges(TopicChangeHistory history, GroupFence fence) {
+            if (stream.isEmpty() || !(fullNext || history.hasNewerThan(sentVersion))) {
                 return false;
             }
-            Optional<Delta> delta = fullNext ? Optional.empty() : history.since(toldVersion, fence);
+            Optional<Delta> delta = fullNext ? Optional.empty() : history.since(sentVersion, fence);
             if (delta.isEmpty()) {
-                tellEverything();
+                sendFullState();
                 return true;
             }
-            toldVersion = delta.get().getTopicsVersion();
+            sentVersion = delta.get().getTopicsVersion();
             send(RegistrationUpdate.newBuilder().setDelta(delta.get()).build());
             return true;
         }
 
-        void answered(RegistrationAck ack) {
+        void onAck(RegistrationAck ack) {
             unanswered = 0;
             if (ack.getNotYet()) {
-                if (!lastTrouble.equals(ack.getReason())) {
-                    lastTrouble = ack.getReason();
-                    state = new NameServerState(address, Standing.UNREACHABLE, ack.getReason());
+                if (!lastLogged.equals(ack.getReason())) {
+                    lastLogged = ack.getReason();
+                    state = new NameServerState(address, RegistrationStatus.UNREACHABLE, ack.getReason());
                     log.info("registration is pending address={} reason={}", address, ack.getReason());
                 }
             } else if (!ack.getOk()) {
-                trouble(Standing.REFUSED, "rejected: " + ack.getReason());
+                reportFailure(RegistrationStatus.REFUSED, "rejected: " + ack.getReason());
             } else if (ack.getSendFull()) {
-                tellEverything();
+                sendFullState();
             } else {
                 accepted.run();
-                state = new NameServerState(address, Standing.REGISTERED, "", ack.getEncryption());
-                if (!lastTrouble.equals("registered")) {
-                    lastTrouble = "registered";
+                state = new NameServerState(address, RegistrationStatus.REGISTERED, "", ack.getEncryption());
+                if (!lastLogged.equals("registered")) {
+                    lastLogged = "registered";
                     log.info("registered with name server address={}", address);
                 }
             }
@@ -195,7 +195,9 @@ final class NameServerLink {
         void broken(Throwable failure) {
             if (current()) {
                 Status status = Status.fromThrowable(failure);
-                trouble(Standing.UNREACHABLE, status.getCode() + " " + Objects.toString(status.getDescription(), ""));
+                reportFailure(
+                        RegistrationStatus.UNREACHABLE,
+                        status.getCode() + " " + Objects.toString(status.getDescription(), ""));
                 end();
                 attempt = Optional.empty();
             }
@@ -207,7 +209,7 @@ final class NameServerLink {
 
         @Override
         public void onNext(RegistrationAck ack) {
-            thread.execute(() -> answered(ack));
+            thread.execute(() -> onAck(ack));
         }
 
         @Override
@@ -226,9 +228,9 @@ final class NameServerLink {
             return attempt.isPresent() && attempt.get() == this;
         }
 
-        private void tellEverything() {
+        private void sendFullState() {
             fullState.get().ifPresent(full -> {
-                toldVersion = full.getFull().getTopicsVersion();
+                sentVersion = full.getFull().getTopicsVersion();
                 fullNext = false;
                 send(full);
             });
@@ -240,9 +242,9 @@ final class NameServerLink {
         }
 
         /** Records a failure, and logs it only if it differs from the previous one. */
-        private void trouble(Standing standing, String what) {
-            if (!what.equals(lastTrouble)) {
-                lastTrouble = what;
+        private void reportFailure(RegistrationStatus standing, String what) {
+            if (!what.equals(lastLogged)) {
+                lastLogged = what;
                 state = new NameServerState(address, standing, what);
                 log.warn("not registered with name server address={} reason={}", address, what);
             }

@@ -2,7 +2,7 @@ package io.argosy.broker.protocol.registration;
 
 import io.argosy.proto.v1.EncryptionInfo;
 import io.argosy.server.config.HostPort;
-import io.argosy.wire.tls.OtherCertificate;
+import io.argosy.wire.tls.PeerCertificateError;
 
 /**
  * The state of this replica's registration with one name server.
@@ -10,9 +10,9 @@ import io.argosy.wire.tls.OtherCertificate;
  * @param detail why the replica is not registered and how to fix that; empty if it is registered
  * @param encryption the name server's TLS information from its last acknowledgement; the default instance before that
  */
-public record NameServerState(HostPort address, Standing standing, String detail, EncryptionInfo encryption) {
+public record NameServerState(HostPort address, RegistrationStatus standing, String detail, EncryptionInfo encryption) {
 
-    NameServerState(HostPort address, Standing standing, String detail) {
+    NameServerState(HostPort address, RegistrationStatus standing, String detail) {
         this(address, standing, detail, EncryptionInfo.getDefaultInstance());
     }
 
@@ -20,16 +20,16 @@ public record NameServerState(HostPort address, Standing standing, String detail
      * Returns whether the detail, which starts with the failed call's gRPC status, indicates a different cluster
      * secret.
      */
-    public static boolean tellsOfAnotherSecret(String detail) {
+    public static boolean isSecretMismatch(String detail) {
         return detail.startsWith("UNAUTHENTICATED")
-                && OtherCertificate.problem(detail).isEmpty();
+                && PeerCertificateError.problem(detail).isEmpty();
     }
 
     /**
      * The registration status. It starts as {@code UNREACHABLE}. An accepted update changes it to {@code REGISTERED}, a
      * rejected update to {@code REFUSED}, and a broken stream or deferred registration back to {@code UNREACHABLE}.
      */
-    public enum Standing {
+    public enum RegistrationStatus {
         REGISTERED,
         /** Another group or process has registered the same name. An operator must resolve the conflict. */
         REFUSED,

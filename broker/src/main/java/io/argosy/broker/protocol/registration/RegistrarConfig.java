@@ -1,12 +1,12 @@
 package io.argosy.broker.protocol.registration;
 
-import io.argosy.broker.state.topic.Topics;
+import io.argosy.broker.state.topic.TopicCatalog;
 import io.argosy.server.config.HostPort;
 import java.time.Duration;
 import java.util.List;
 
 /**
- * The configuration of the {@link Registrar}.
+ * The configuration of the {@link NameServerRegistrar}.
  *
  * @param self the ID of this replica
  * @param incarnation the number that identifies this process run, the same that its peers see
@@ -14,7 +14,11 @@ import java.util.List;
  * @param heartbeat the interval between heartbeats and between reconnection attempts; 1 s
  */
 public record RegistrarConfig(
-        int self, long incarnation, Topics.AutoCreate autoCreate, List<HostPort> nameServers, Duration heartbeat) {
+        int self,
+        long incarnation,
+        TopicCatalog.AutoCreate autoCreate,
+        List<HostPort> nameServers,
+        Duration heartbeat) {
 
     public RegistrarConfig {
         nameServers = List.copyOf(nameServers);

@@ -1,14 +1,14 @@
 package io.argosy.broker.protocol.remoting;
 
 import io.argosy.broker.leader.remoting.TopicNumbers;
-import io.argosy.server.remoting.ClassicClients;
-import io.argosy.server.remoting.ClassicConnection;
-import io.argosy.server.remoting.ClassicKeys;
 import io.argosy.server.remoting.ClientState;
-import io.argosy.server.remoting.Request;
-import io.argosy.server.remoting.RequestAudit;
+import io.argosy.server.remoting.RemotingAccessControl;
+import io.argosy.server.remoting.RemotingConnection;
+import io.argosy.server.remoting.RemotingDispatcher;
+import io.argosy.server.remoting.RemotingRequest;
+import io.argosy.server.remoting.RemotingRequestAuditor;
+import io.argosy.server.remoting.RemotingRouteHandler;
 import io.argosy.server.remoting.RequestCode;
-import io.argosy.server.remoting.Routes;
 import io.argosy.server.session.ProducerStreams;
 import io.argosy.wire.name.Namespaces;
 import io.argosy.wire.route.RouteSource;
@@ -32,74 +32,82 @@ public final class RemotingHandlers {
      * The dependencies that only a broker has.
      *
      * @param self the ID of this replica
-     * @param openTransactions see {@link HalfTickets#open}
+     * @param openTransactions see {@link OpenTransactionScanner#open}
      * @param attempts returns the maximum delivery attempts of a consumer group, given its full name
      * @param operators the admin service, which checks the permissions of its callers
      * @param closed the reason why clients are not accepted yet; empty if they are accepted
      */
-    public record Parts(
+    public record Dependencies(
             int self,
             String brokerGroup,
-            QueueEnds ends,
+            QueueBoundsLookup ends,
             Supplier<Map<String, Set<String>>> openTransactions,
             TopicNumbers topicNumbers,
-            MessageFinder finder,
+            MessageLookupSource finder,
             ToIntFunction<String> attempts,
             Supplier<ServerServiceDefinition> operators,
             Supplier<Optional<String>> closed,
-            ProducerGate gate,
+            SendAdmission gate,
             HostResolver resolver) {}
 
-    final ConnectedClients clients;
+    final RemotingClientRegistry clients;
     private final Supplier<Namespaces> namespaces;
-    private final ClassicClients protocol;
+    private final RemotingDispatcher protocol;
 
     /** @param api returns the broker API for a request */
-    public RemotingHandlers(ClassicClients.Parts server, Parts parts, Function<Request, BrokerApi> api) {
+    public RemotingHandlers(
+            RemotingDispatcher.Dependencies server, Dependencies parts, Function<RemotingRequest, BrokerApi> api) {
         RouteSource routes = server.routes();
-        ClassicKeys keys = server.keys();
+        RemotingAccessControl keys = server.keys();
         InstantSource clock = server.clock();
         BooleanSupplier leads = () ->
                 routes.ownGroups().stream().anyMatch(group -> group.leader().equals(Optional.of(parts.self)));
-        OffsetIds ids = new OffsetIds(
-                parts.topicNumbers, new StoreHost(new OwnGroupsCache(routes, clock), parts.resolver, clock));
-        clients = new ConnectedClients(parts.openTransactions, keys, ids);
+        OffsetMessageIds ids = new OffsetMessageIds(
+                parts.topicNumbers,
+                new StoreHostResolver(new CachingRouteSource(routes, clock), parts.resolver, clock));
+        clients = new RemotingClientRegistry(parts.openTransactions, keys, ids);
         namespaces = server.namespaces();
-        Senders senders = new Senders(UUID.randomUUID().getMostSignificantBits());
-        Retries retries = new Retries(ids, clock, senders::fresh);
-        Sending sending = new Sending(routes, ids, senders, retries, parts.gate, clock);
-        Replies replies = new Replies(clients, parts.gate, clock);
-        Pulling pulling = new Pulling(parts.self, routes, ids, parts.ends, clock);
-        RequestAudit audit = new RequestAudit(keys.audit());
-        Searches searches = new Searches(parts.finder, ids, leads, keys, audit, clock);
-        Tools tools = new Tools(routes, parts.attempts, clock);
-        Figures figures = new Figures(tools, leads, clock);
-        ClientsForTools seen = new ClientsForTools(clients, tools, searches, keys, audit);
-        Changes changes = new Changes(tools, leads);
+        SenderIdAllocator senders = new SenderIdAllocator(UUID.randomUUID().getMostSignificantBits());
+        SendBackHandler retries = new SendBackHandler(ids, clock, senders::fresh);
+        RemotingSendHandler sending = new RemotingSendHandler(routes, ids, senders, retries, parts.gate, clock);
+        ReplyHandler replies = new ReplyHandler(clients, parts.gate, clock);
+        PullAndOffsetHandler pulling = new PullAndOffsetHandler(parts.self, routes, ids, parts.ends, clock);
+        RemotingRequestAuditor audit = new RemotingRequestAuditor(keys.audit());
+        MessageSearchHandler searches = new MessageSearchHandler(parts.finder, ids, leads, keys, audit, clock);
+        AdminQueryHandler tools = new AdminQueryHandler(routes, parts.attempts, clock);
+        AdminStatisticsHandler figures = new AdminStatisticsHandler(tools, leads, clock);
+        AdminClientInfoHandler seen = new AdminClientInfoHandler(clients, tools, searches, keys, audit);
+        AdminChangeHandler changes = new AdminChangeHandler(tools, leads);
 
-        Map<RequestCode, Consumer<Request>> handlers = new EnumMap<>(RequestCode.class);
+        Map<RequestCode, Consumer<RemotingRequest>> handlers = new EnumMap<>(RequestCode.class);
         handlers.put(RequestCode.SEND, sending::send);
         handlers.put(RequestCode.SEND_SHORT, sending::send);
         handlers.put(RequestCode.SEND_BATCH, sending::send);
         handlers.put(RequestCode.REPLY, replies::reply);
         handlers.put(RequestCode.REPLY_SHORT, replies::reply);
-        handlers.put(RequestCode.HEARTBEAT, request -> Sessions.of(request).heartbeat(request));
-        handlers.put(RequestCode.UNREGISTER, request -> Sessions.of(request).unregister(request));
-        handlers.put(RequestCode.LIST_CONSUMER_IDS, Sessions::members);
-        handlers.put(RequestCode.QUERY_ASSIGNMENT, new QueueAssignments(new Routes(routes, keys))::query);
-        handlers.put(RequestCode.LOCK_QUEUES, Locks::lock);
-        handlers.put(RequestCode.UNLOCK_QUEUES, Locks::unlock);
-        handlers.put(RequestCode.CHECK_FILTER, pulling::check);
+        handlers.put(
+                RequestCode.HEARTBEAT,
+                request -> RemotingClientSessions.of(request).heartbeat(request));
+        handlers.put(
+                RequestCode.UNREGISTER,
+                request -> RemotingClientSessions.of(request).unregister(request));
+        handlers.put(RequestCode.LIST_CONSUMER_IDS, RemotingClientSessions::members);
+        handlers.put(
+                RequestCode.QUERY_ASSIGNMENT,
+                new QueueAssignmentHandler(new RemotingRouteHandler(routes, keys))::query);
+        handlers.put(RequestCode.LOCK_QUEUES, QueueLockHandler::lock);
+        handlers.put(RequestCode.UNLOCK_QUEUES, QueueLockHandler::unlock);
+        handlers.put(RequestCode.CHECK_FILTER, pulling::checkFilter);
         handlers.put(RequestCode.PULL, pulling::pull);
         handlers.put(RequestCode.SEND_BACK, retries::sendBack);
         handlers.put(RequestCode.GET_COMMITTED_OFFSET, pulling::committed);
         handlers.put(RequestCode.COMMIT_OFFSET, pulling::update);
         handlers.put(RequestCode.GET_OFFSET_BY_TIME, pulling::byTime);
-        handlers.put(RequestCode.GET_MAX_OFFSET, pulling::newest);
-        handlers.put(RequestCode.GET_MIN_OFFSET, pulling::oldest);
+        handlers.put(RequestCode.GET_MAX_OFFSET, pulling::maxOffset);
+        handlers.put(RequestCode.GET_MIN_OFFSET, pulling::minOffset);
         handlers.put(RequestCode.GET_OLDEST_STORE_TIME, pulling::oldestTime);
         handlers.put(RequestCode.SEARCH_MESSAGES, searches::search);
-        handlers.put(RequestCode.GET_MESSAGE_BY_OFFSET_ID, searches::byPlace);
+        handlers.put(RequestCode.GET_MESSAGE_BY_OFFSET_ID, searches::byOffsetId);
         handlers.put(RequestCode.LIST_TOPICS, tools::topics);
         handlers.put(RequestCode.LIST_TOPIC_CONFIGS, tools::topicSettings);
         handlers.put(RequestCode.GET_TOPIC_CONFIG, tools::settingsOfTopic);
@@ -116,25 +124,26 @@ public final class RemotingHandlers {
         handlers.put(RequestCode.LIST_PRODUCER_CONNECTIONS, seen::producers);
         handlers.put(RequestCode.GET_CONSUMER_STATE, seen::state);
         handlers.put(RequestCode.REDELIVER_MESSAGE, seen::deliver);
-        handlers.put(RequestCode.CREATE_TOPIC, TopicCreation.orAsProducer(changes::topic));
+        handlers.put(RequestCode.CREATE_TOPIC, ProducerCreateTopicHandler.orAsProducer(changes::topic));
         handlers.put(RequestCode.DELETE_TOPIC, changes::deleteTopic);
         handlers.put(RequestCode.CONFIGURE_GROUP, changes::group);
         handlers.put(RequestCode.DELETE_GROUP, changes::deleteGroup);
         handlers.put(RequestCode.RESET_OFFSETS, changes::seek);
 
-        Function<ClassicConnection, ClientState> states =
-                connection -> new Sessions(connection, api, parts.self, routes, clients, tools, clock);
-        var broker = new ClassicClients.Broker(parts.brokerGroup, handlers, states, parts.operators, parts.closed);
-        protocol = new ClassicClients(server, Optional.of(broker));
+        Function<RemotingConnection, ClientState> states =
+                connection -> new RemotingClientSessions(connection, api, parts.self, routes, clients, tools, clock);
+        var broker = new RemotingDispatcher.BrokerExtension(
+                parts.brokerGroup, handlers, states, parts.operators, parts.closed);
+        protocol = new RemotingDispatcher(server, Optional.of(broker));
     }
 
     /** Returns the protocol for the client port. */
-    public ClassicClients protocol() {
+    public RemotingDispatcher protocol() {
         return protocol;
     }
 
     /** Returns the producers that can receive transaction status checks: the given gRPC producers and the remoting ones. */
     public ProducerStreams producers(ProducerStreams grpcProducers) {
-        return new AllProducers(grpcProducers, clients, namespaces);
+        return new CombinedProducerStreams(grpcProducers, clients, namespaces);
     }
 }

@@ -3,8 +3,8 @@ package io.argosy.broker.protocol.remoting;
 import io.argosy.broker.api.Publisher.QueueSelection;
 import io.argosy.broker.api.Publisher.SendRequest;
 import io.argosy.proto.v2.Message;
-import io.argosy.server.listener.ClientPort;
-import io.argosy.server.remoting.Result;
+import io.argosy.server.listener.ClientListenerFactory;
+import io.argosy.server.remoting.RemotingResponseCode;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,12 +17,12 @@ final class SendRequestBuilder {
     private Message first = Message.getDefaultInstance();
     private long bytes;
 
-    /** @throws Result.Refused if the request becomes too large */
+    /** @throws RemotingResponseCode.Refused if the request becomes too large */
     void add(Message message) {
         bytes += message.getSerializedSize();
-        if (bytes > ClientPort.REQUEST_BYTES_MAX) {
-            throw Result.illegal("the messages of the batch have more than " + ClientPort.REQUEST_BYTES_MAX
-                    + " bytes when stored; send smaller batches");
+        if (bytes > ClientListenerFactory.REQUEST_BYTES_MAX) {
+            throw RemotingResponseCode.illegal("the messages of the batch have more than "
+                    + ClientListenerFactory.REQUEST_BYTES_MAX + " bytes when stored; send smaller batches");
         }
         if (ids.isEmpty()) {
             first = message;
@@ -39,7 +39,7 @@ final class SendRequestBuilder {
         return ids;
     }
 
-    /** @param sender see {@link Senders} */
+    /** @param sender see {@link SenderIdAllocator} */
     SendRequest build(long sender) {
         return new SendRequest(serialized, sender, QueueSelection.PRODUCER);
     }

@@ -3,18 +3,18 @@ package io.argosy.broker.protocol.remoting;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
-import io.argosy.server.listener.ClientPort;
-import io.argosy.server.listener.ExpansionLimit;
-import io.argosy.server.remoting.Properties;
-import io.argosy.server.remoting.Request;
-import io.argosy.server.remoting.Result;
+import io.argosy.server.listener.ClientListenerFactory;
+import io.argosy.server.listener.DecompressionRateLimiter;
+import io.argosy.server.remoting.RemotingProperties;
+import io.argosy.server.remoting.RemotingRequest;
+import io.argosy.server.remoting.RemotingResponseCode;
 import java.io.IOException;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 
 /** Decompresses the body of a send and splits a batch, within the limits of a request and of its sender. */
-record SendUnpacker(ExpansionLimit expansions) {
+record SendUnpacker(DecompressionRateLimiter expansions) {
 
     /** The work of converting one message of a batch, expressed in decompressed bytes. */
     private static final int MESSAGE_COST_BYTES = 1 << 10;
@@ -25,26 +25,28 @@ record SendUnpacker(ExpansionLimit expansions) {
     /**
      * Returns the uncompressed body of a single message.
      *
-     * @throws Result.Refused if the body is corrupt or too large, or the sender has exceeded its limit
+     * @throws RemotingResponseCode.RejectedException if the body is corrupt or too large, or the sender has exceeded its limit
      */
-    ByteString body(Request request, int systemFlag) {
-        if ((systemFlag & Bodies.COMPRESSED) == 0) {
+    ByteString body(RemotingRequest request, int systemFlag) {
+        if ((systemFlag & BodyDecompressor.COMPRESSED) == 0) {
             return request.frame.body();
         }
-        int bytesMax = (int) Math.min(ClientPort.BODY_BYTES_MAX, allowedBytes(request));
+        int bytesMax = (int) Math.min(ClientListenerFactory.BODY_BYTES_MAX, allowedBytes(request));
         ByteString body;
         try {
-            body = Bodies.decompress(request.frame.body(), systemFlag, bytesMax);
+            body = BodyDecompressor.decompress(request.frame.body(), systemFlag, bytesMax);
         } catch (IOException e) {
             charge(request, bytesMax); // The corruption may be in the last byte.
-            throw Result.illegal("the body cannot be decompressed: " + e.getMessage());
+            throw RemotingResponseCode.illegal("the body cannot be decompressed: " + e.getMessage());
         }
         charge(request, Math.min(body.size(), bytesMax));
-        if (body.size() > ClientPort.BODY_BYTES_MAX) {
-            throw Result.illegal("the uncompressed body is larger than " + ClientPort.BODY_BYTES_MAX + " bytes");
+        if (body.size() > ClientListenerFactory.BODY_BYTES_MAX) {
+            throw RemotingResponseCode.illegal(
+                    "the uncompressed body is larger than " + ClientListenerFactory.BODY_BYTES_MAX + " bytes");
         }
         if (body.size() > bytesMax) {
-            throw new Result.Refused(Result.BUSY, ExpansionLimit.EXCEEDED);
+            throw new RemotingResponseCode.RejectedException(
+                    RemotingResponseCode.BUSY, DecompressionRateLimiter.EXCEEDED);
         }
         return body;
     }
@@ -53,13 +55,17 @@ record SendUnpacker(ExpansionLimit expansions) {
      * Counts the messages of a batch and gives each to the consumer. The layout of a message is: size (4), two
      * unused numbers (4 each), flag (4), body (4 + n), properties (2 + n).
      *
-     * @throws Result.Refused if the batch is malformed or has too many messages, or the sender has exceeded its limit
+     * @throws RemotingResponseCode.RejectedException if the batch is malformed or has too many messages, or the sender has exceeded its limit
      */
-    void split(Request request, StoredForm.Sent batch, Consumer<StoredForm.Sent> messages) {
+    void split(
+            RemotingRequest request,
+            RemotingMessageCodec.SentMessage batch,
+            Consumer<RemotingMessageCodec.SentMessage> messages) {
         int count = count(batch.body().asReadOnlyByteBuffer());
         long costBytes = (long) count * MESSAGE_COST_BYTES;
         if (costBytes > allowedBytes(request)) {
-            throw new Result.Refused(Result.BUSY, ExpansionLimit.EXCEEDED);
+            throw new RemotingResponseCode.RejectedException(
+                    RemotingResponseCode.BUSY, DecompressionRateLimiter.EXCEEDED);
         }
         charge(request, costBytes);
         ByteBuffer in = batch.body().asReadOnlyByteBuffer();
@@ -69,7 +75,7 @@ record SendUnpacker(ExpansionLimit expansions) {
             ByteString body = ByteString.copyFrom(in, in.getInt());
             byte[] properties = new byte[in.getShort()];
             in.get(properties);
-            messages.accept(new StoredForm.Sent(
+            messages.accept(new RemotingMessageCodec.SentMessage(
                     batch.topic(),
                     batch.queueId(),
                     0,
@@ -77,7 +83,7 @@ record SendUnpacker(ExpansionLimit expansions) {
                     batch.bornHost(),
                     flag,
                     0,
-                    Properties.parse(new String(properties, UTF_8)),
+                    RemotingProperties.parse(new String(properties, UTF_8)),
                     body,
                     batch.id() + '-' + i));
         }
@@ -86,20 +92,20 @@ record SendUnpacker(ExpansionLimit expansions) {
     private static int count(ByteBuffer in) {
         int count = 0;
         try {
-            for (; in.hasRemaining() && count < ClientPort.MESSAGES_MAX; count++) {
+            for (; in.hasRemaining() && count < ClientListenerFactory.MESSAGES_MAX; count++) {
                 skip(in, SKIPPED_BYTES + Integer.BYTES);
                 skip(in, in.getInt());
                 skip(in, in.getShort());
             }
         } catch (BufferUnderflowException e) {
-            throw Result.illegal("the batch ends early");
+            throw RemotingResponseCode.illegal("the batch ends early");
         }
         if (count == 0) {
-            throw Result.illegal("the batch has no message");
+            throw RemotingResponseCode.illegal("the batch has no message");
         }
         if (in.hasRemaining()) {
-            throw Result.illegal(
-                    "the batch has more than " + ClientPort.MESSAGES_MAX + " messages; send smaller batches");
+            throw RemotingResponseCode.illegal("the batch has more than " + ClientListenerFactory.MESSAGES_MAX
+                    + " messages; send smaller batches");
         }
         return count;
     }
@@ -111,12 +117,12 @@ record SendUnpacker(ExpansionLimit expansions) {
         in.position(in.position() + bytes);
     }
 
-    private long allowedBytes(Request request) {
+    private long allowedBytes(RemotingRequest request) {
         return expansions.allowedBytes(
                 request.user, request.connection.client(), request.frame.body().size());
     }
 
-    private void charge(Request request, long expandedBytes) {
+    private void charge(RemotingRequest request, long expandedBytes) {
         expansions.charge(
                 request.user, request.connection.client(), request.frame.body().size(), expandedBytes);
     }

@@ -2,12 +2,12 @@ package io.argosy.broker.protocol.remoting;
 
 import com.google.protobuf.ByteString;
 import io.argosy.broker.api.MessageSelector;
-import io.argosy.server.remoting.ClassicConnection;
-import io.argosy.server.remoting.Frame;
-import io.argosy.server.remoting.Json;
-import io.argosy.server.remoting.Request;
+import io.argosy.server.remoting.RemotingConnection;
+import io.argosy.server.remoting.RemotingFrame;
+import io.argosy.server.remoting.RemotingJson;
+import io.argosy.server.remoting.RemotingRequest;
+import io.argosy.server.remoting.RemotingResponseCode;
 import io.argosy.server.remoting.RequestCode;
-import io.argosy.server.remoting.Result;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -26,8 +26,8 @@ final class SubscriptionVersions {
     private final Map<String, Long> versions = new HashMap<>();
 
     /** @param subscriptions the {@code subscriptionDataSet} of a heartbeat */
-    SubscriptionVersions(List<Json> subscriptions) {
-        for (Json entry : subscriptions) {
+    SubscriptionVersions(List<RemotingJson> subscriptions) {
+        for (RemotingJson entry : subscriptions) {
             long version = version(entry);
             if (version > 0) {
                 versions.put(entry.text("topic").orElse(""), version);
@@ -36,7 +36,7 @@ final class SubscriptionVersions {
     }
 
     /** Returns the version of a subscription. The C++ client sends it as a string. */
-    private static long version(Json entry) {
+    private static long version(RemotingJson entry) {
         return entry.text("subVersion")
                 .filter(text -> text.matches("\\d{1,18}"))
                 .map(Long::parseLong)
@@ -51,17 +51,17 @@ final class SubscriptionVersions {
      * Asks the client for its current subscription, and adopts the version if the filter is unchanged. Clients also
      * raise the version at each rebalance, and their next heartbeat may be 30 seconds away.
      */
-    void refresh(ClassicConnection connection, String group, String topic, MessageSelector known) {
-        if (!connection.takesMore() || !asking.compareAndSet(false, true)) {
+    void refresh(RemotingConnection connection, String group, String topic, MessageSelector known) {
+        if (!connection.isWritable() || !asking.compareAndSet(false, true)) {
             return;
         }
         Map<String, String> fields =
                 Map.of("consumerGroup", group, "clientId", connection.state().clientId(group));
-        connection.ask(RequestCode.GET_CONSUMER_STATE.number(), fields, ByteString.EMPTY, response -> {
+        connection.sendRequest(RequestCode.GET_CONSUMER_STATE.number(), fields, ByteString.EMPTY, response -> {
             asking.set(false);
             subscriptionsIn(response).stream()
                     .filter(entry -> entry.text("topic").orElse("").equals(topic))
-                    .filter(entry -> Sessions.filter(entry).equals(known))
+                    .filter(entry -> RemotingClientSessions.filter(entry).equals(known))
                     .forEach(entry -> adopt(topic, version(entry)));
         });
     }
@@ -71,12 +71,13 @@ final class SubscriptionVersions {
     }
 
     /** Returns the subscriptions in a response. If it is invalid, pulls are rejected until the next heartbeat. */
-    private static List<Json> subscriptionsIn(Frame response) {
-        if (response.code() != Result.DONE || response.body().size() > Request.TEXT_BYTES_MAX) {
+    private static List<RemotingJson> subscriptionsIn(RemotingFrame response) {
+        if (response.code() != RemotingResponseCode.SUCCESS
+                || response.body().size() > RemotingRequest.TEXT_BYTES_MAX) {
             return List.of();
         }
         try {
-            return Json.parse(response.body().toStringUtf8()).objects("subscriptionSet");
+            return RemotingJson.parse(response.body().toStringUtf8()).objects("subscriptionSet");
         } catch (IllegalArgumentException notJson) {
             return List.of();
         }

@@ -12,7 +12,8 @@ import java.time.Duration;
 import java.util.BitSet;
 
 /** Translates the gRPC method {@code ShareQueues} to {@link QueueAssignments}. */
-public record AssignmentHandler(QueueAssignments assignments) implements LeaderCall.OfRequest<ShareQueuesRequest> {
+public record AssignmentHandler(QueueAssignments assignments)
+        implements LeaderRpcHandler.OfRequest<ShareQueuesRequest> {
 
     @Override
     public void handle(CallContext context, ShareQueuesRequest request, ResponseSink sink) {

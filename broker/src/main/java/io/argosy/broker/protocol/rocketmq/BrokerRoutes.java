@@ -2,11 +2,11 @@ package io.argosy.broker.protocol.rocketmq;
 
 import io.argosy.broker.leader.core.Leadership;
 import io.argosy.broker.leader.core.Leadership.View;
-import io.argosy.broker.state.command.Stage;
+import io.argosy.broker.state.command.BrokerGroupStage;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.feature.FeatureLevel;
+import io.argosy.broker.state.topic.TopicCatalog;
 import io.argosy.broker.state.topic.TopicView;
-import io.argosy.broker.state.topic.Topics;
 import io.argosy.proto.v2.MessageType;
 import io.argosy.raft.ReplicaId;
 import io.argosy.wire.batch.CompactBatch;
@@ -26,15 +26,15 @@ public record BrokerRoutes(
         Supplier<Optional<UUID>> groupUuid,
         Leadership leadership,
         Supplier<List<Replica>> replicas,
-        Topics topics,
-        Topics.AutoCreate autoCreate,
+        TopicCatalog topics,
+        TopicCatalog.AutoCreate autoCreate,
         FeatureLevel features)
         implements RouteSource {
 
     @Override
-    public List<Group> groups() {
+    public List<BrokerGroup> groups() {
         View view = leadership.view();
-        return List.of(new Group(
+        return List.of(new BrokerGroup(
                 groupName,
                 groupUuid.get(),
                 view.term(),
@@ -46,7 +46,7 @@ public record BrokerRoutes(
 
     @Override
     public boolean isLeaving() {
-        return topics.stage() != Stage.SERVING;
+        return topics.stage() != BrokerGroupStage.SERVING;
     }
 
     @Override
@@ -63,15 +63,15 @@ public record BrokerRoutes(
     }
 
     @Override
-    public List<Place> places(String topic) {
+    public List<TopicQueues> places(String topic) {
         return topics.topic(topic)
-                .map(view -> List.of(new Place(
+                .map(view -> List.of(new TopicQueues(
                         groups().get(0),
                         view.queueCount(),
                         view.isFifo()
                                 ? List.of(MessageType.FIFO)
                                 : List.of(MessageType.NORMAL, MessageType.DELAY, MessageType.TRANSACTION),
-                        Place.permission(
+                        TopicQueues.permission(
                                 view.permission().mayRead(), view.permission().mayWrite()))))
                 .orElse(List.of());
     }

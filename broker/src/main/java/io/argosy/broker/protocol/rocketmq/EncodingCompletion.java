@@ -9,7 +9,7 @@ import java.util.function.Function;
  * Delivers the outcome of an API method to a gRPC call. It encodes all responses before it sends the first, so that a
  * corrupt message can still fail the call.
  */
-final class EncodingCompletion<R> extends ForwardingSink implements Completion<R> {
+final class EncodingCompletion<R> extends DelegatingResponseSink implements Completion<R> {
 
     private final Function<R, List<ByteString>> encoder;
 

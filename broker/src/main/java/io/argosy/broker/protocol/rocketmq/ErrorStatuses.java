@@ -4,7 +4,7 @@ import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.ErrorCode;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.Status;
-import io.argosy.server.remoting.Result;
+import io.argosy.server.remoting.RemotingResponseCode;
 import io.argosy.wire.protocol.Statuses;
 import java.util.Arrays;
 import java.util.Map;
@@ -37,7 +37,9 @@ public final class ErrorStatuses {
             return Optional.empty();
         }
 
-        ErrorCode general = Result.of(status) == Result.ERROR ? ErrorCode.INTERNAL_ERROR : ErrorCode.BAD_REQUEST;
+        ErrorCode general = RemotingResponseCode.of(status) == RemotingResponseCode.ERROR
+                ? ErrorCode.INTERNAL_ERROR
+                : ErrorCode.BAD_REQUEST;
         return Optional.of(new BrokerError(BY_CODE.getOrDefault(status.getCode(), general), status.getMessage()));
     }
 }

@@ -1,6 +1,6 @@
 package io.argosy.broker.protocol.rocketmq;
 
-import static io.argosy.server.remoting.Request.resource;
+import static io.argosy.server.remoting.RemotingRequest.resource;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
@@ -16,7 +16,7 @@ import io.argosy.broker.api.Completion;
 import io.argosy.broker.api.ConsumerLocks.LockRequest;
 import io.argosy.broker.api.DeadLetterCopies.CopyRequest;
 import io.argosy.broker.api.DeliveredMessage;
-import io.argosy.broker.api.Done;
+import io.argosy.broker.api.EmptyResult;
 import io.argosy.broker.api.GroupMembers.WatchRequest;
 import io.argosy.broker.api.GroupMembers.WatchResult;
 import io.argosy.broker.api.Offsets.GroupQueue;
@@ -30,7 +30,7 @@ import io.argosy.broker.api.QueueReads.PullRequest;
 import io.argosy.broker.api.QueueReads.PullResult;
 import io.argosy.broker.leader.remoting.TopicNumbers;
 import io.argosy.broker.protocol.remoting.BrokerApi;
-import io.argosy.broker.state.message.DeliveryFacts;
+import io.argosy.broker.state.message.DeliveryMetadata;
 import io.argosy.proto.v1.BuryCopyRequest;
 import io.argosy.proto.v1.ClassicGrpc;
 import io.argosy.proto.v1.EnsureTopicRequest;
@@ -51,7 +51,7 @@ import io.argosy.proto.v2.SendResultEntry;
 import io.argosy.proto.v2.Status;
 import io.argosy.proto.v2.SystemProperties;
 import io.argosy.proto.v2.UpdateOffsetRequest;
-import io.argosy.server.remoting.Request;
+import io.argosy.server.remoting.RemotingRequest;
 import io.argosy.wire.protocol.ProtoTimes;
 import io.argosy.wire.protocol.Statuses;
 import io.grpc.MethodDescriptor;
@@ -65,14 +65,14 @@ import java.util.function.Function;
 
 /**
  * The broker API on any replica, for one remoting request: it encodes each call in the format that replicas use to forward
- * requests, and decodes the response (ADR 45). The {@link Router} runs the call on the leader, here or on another replica.
+ * requests, and decodes the response (ADR 45). The {@link ClientCallRouter} runs the call on the leader, here or on another replica.
  * Admission, quotas, memory budgets, metrics and retries after a failover therefore apply as they do to gRPC clients.
  *
  * <p>A call that gets no response, because of a timeout or a closed connection, fails the request directly.
  *
  * @param origin the request, whose connection and user the calls are attributed to
  */
-public record ForwardingBrokerApi(Request origin) implements BrokerApi {
+public record ForwardingBrokerApi(RemotingRequest origin) implements BrokerApi {
 
     /** The unknown field that holds the sender ID of a send and the location of its message, or marks a consumer. */
     private static final int REMOTING_FIELD = PullHandlers.REMOTING_FIELD;
@@ -162,7 +162,7 @@ public record ForwardingBrokerApi(Request origin) implements BrokerApi {
     }
 
     /** Reads the offset and the store time from the system properties of a message, and skips all other fields. */
-    private static DeliveryFacts facts(QueueName queue, CodedInputStream in) throws IOException {
+    private static DeliveryMetadata facts(QueueName queue, CodedInputStream in) throws IOException {
         long offset = 0;
         Timestamp.Builder stored = Timestamp.newBuilder();
         for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
@@ -182,7 +182,7 @@ public record ForwardingBrokerApi(Request origin) implements BrokerApi {
             }
             in.popLimit(outerLimit);
         }
-        return DeliveryFacts.pulled(
+        return DeliveryMetadata.pulled(
                 "", queue.queueId(), offset, stored.getSeconds() * 1000 + stored.getNanos() / 1_000_000);
     }
 
@@ -191,14 +191,14 @@ public record ForwardingBrokerApi(Request origin) implements BrokerApi {
     }
 
     @Override
-    public void commit(CallContext context, GroupQueue queue, long offset, Completion<Done> completion) {
+    public void commit(CallContext context, GroupQueue queue, long offset, Completion<EmptyResult> completion) {
         UpdateOffsetRequest update = UpdateOffsetRequest.newBuilder()
                 .setGroup(resource(queue.group()))
                 .setMessageQueue(queue(queue.queue()))
                 .setOffset(offset)
                 .setUnknownFields(mark(queue.remoting()))
                 .build();
-        call(context, MessagingServiceGrpc.getUpdateOffsetMethod(), update, completion, reply -> Done.DONE);
+        call(context, MessagingServiceGrpc.getUpdateOffsetMethod(), update, completion, reply -> EmptyResult.DONE);
     }
 
     @Override
@@ -233,7 +233,8 @@ public record ForwardingBrokerApi(Request origin) implements BrokerApi {
                 .setMember(request.member())
                 .setConnection(request.connection())
                 .addAllKnown(request.known())
-                .addAllTopics(request.topics().stream().map(Request::resource).toList())
+                .addAllTopics(
+                        request.topics().stream().map(RemotingRequest::resource).toList())
                 .addAllFilters(request.filters())
                 .setReplicaId(request.replicaId())
                 .setAddress(request.address())
@@ -263,16 +264,16 @@ public record ForwardingBrokerApi(Request origin) implements BrokerApi {
     }
 
     @Override
-    public void ensure(CallContext context, String topic, int queueCount, Completion<Done> completion) {
+    public void ensure(CallContext context, String topic, int queueCount, Completion<EmptyResult> completion) {
         EnsureTopicRequest ensure = EnsureTopicRequest.newBuilder()
                 .setTopic(resource(topic))
                 .setQueueCount(queueCount)
                 .build();
-        call(context, ClassicGrpc.getEnsureTopicMethod(), ensure, completion, reply -> Done.DONE);
+        call(context, ClassicGrpc.getEnsureTopicMethod(), ensure, completion, reply -> EmptyResult.DONE);
     }
 
     @Override
-    public void copy(CallContext context, CopyRequest request, Completion<Done> completion) {
+    public void copy(CallContext context, CopyRequest request, Completion<EmptyResult> completion) {
         BuryCopyRequest copy = BuryCopyRequest.newBuilder()
                 .setGroup(resource(request.group()))
                 .setTopic(resource(request.source().topic()))
@@ -284,7 +285,7 @@ public record ForwardingBrokerApi(Request origin) implements BrokerApi {
                 .setReason(request.reason())
                 .setSender(request.senderId())
                 .build();
-        call(context, ClassicGrpc.getBuryCopyMethod(), copy, completion, reply -> Done.DONE);
+        call(context, ClassicGrpc.getBuryCopyMethod(), copy, completion, reply -> EmptyResult.DONE);
     }
 
     /** Makes a call whose response has a field named status, and completes with the error or the decoded result. */

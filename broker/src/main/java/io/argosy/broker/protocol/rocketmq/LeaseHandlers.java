@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Timestamp;
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.api.Completion;
-import io.argosy.broker.api.Done;
+import io.argosy.broker.api.EmptyResult;
 import io.argosy.broker.api.MessageLeases;
 import io.argosy.broker.api.MessageLeases.GroupTopic;
 import io.argosy.broker.api.MessageLeases.LeaseMode;
@@ -25,8 +25,8 @@ import io.argosy.proto.v2.ForwardMessageToDeadLetterQueueResponse;
 import io.argosy.proto.v2.ReceiveMessageRequest;
 import io.argosy.proto.v2.ReceiveMessageResponse;
 import io.argosy.proto.v2.Resource;
-import io.argosy.wire.protocol.FailureText;
-import io.argosy.wire.protocol.LargeReceives;
+import io.argosy.wire.protocol.ConsumerFailureText;
+import io.argosy.wire.protocol.LargeReceivePolicy;
 import io.argosy.wire.protocol.LeaseRenewal;
 import io.argosy.wire.protocol.ProtoTimes;
 import io.argosy.wire.protocol.Statuses;
@@ -45,19 +45,21 @@ public record LeaseHandlers(MessageLeases leases, DeliveryEncoder encoder, Insta
             ReceiveMessageResponse.newBuilder().setStatus(Statuses.OK).build().toByteString();
 
     public void receive(CallContext context, ReceiveMessageRequest request, ResponseSink sink) {
-        int limit = LargeReceives.isRequested(request) ? LargeReceives.MESSAGES_MAX : ConsumerFields.BATCH_MAX;
+        int limit = LargeReceivePolicy.isRequested(request)
+                ? LargeReceivePolicy.MESSAGES_MAX
+                : ConsumerFieldCodec.BATCH_MAX;
         LeaseMode push = LeaseRenewal.isAnnounced(request) ? LeaseMode.RENEWABLE : LeaseMode.PUSH;
         ReceiveRequest decoded = new ReceiveRequest(
                 source(request.getGroup(), request.getMessageQueue().getTopic()),
-                ConsumerFields.selector(request.getFilterExpression()),
-                ConsumerFields.batchSize(request.getBatchSize(), context, limit),
-                ConsumerFields.waitMax(request.hasLongPollingTimeout(), request.getLongPollingTimeout()),
+                ConsumerFieldCodec.selector(request.getFilterExpression()),
+                ConsumerFieldCodec.batchSize(request.getBatchSize(), context, limit),
+                ConsumerFieldCodec.waitMax(request.hasLongPollingTimeout(), request.getLongPollingTimeout()),
                 request.getAutoRenew() ? push : LeaseMode.TIMED,
-                ConsumerFields.duration(request.getInvisibleDuration()),
+                ConsumerFieldCodec.duration(request.getInvisibleDuration()),
                 request.getAttemptId());
         // Clients expect this order: status, messages, delivery timestamp.
         leases.receive(context, decoded, sink.streaming(messages -> {
-            List<ByteString> responses = ConsumerFields.responses(RECEIVE_OK, messages, encoder);
+            List<ByteString> responses = ConsumerFieldCodec.responses(RECEIVE_OK, messages, encoder);
             Timestamp now = ProtoTimes.toProto(Instant.ofEpochMilli(clock.millis()));
             responses.add(ReceiveMessageResponse.newBuilder()
                     .setDeliveryTimestamp(now)
@@ -102,8 +104,8 @@ public record LeaseHandlers(MessageLeases leases, DeliveryEncoder encoder, Insta
         VisibilityChange change = new VisibilityChange(
                 source(request.getGroup(), request.getTopic()),
                 request.getReceiptHandle(),
-                ConsumerFields.duration(request.getInvisibleDuration()),
-                FailureText.in(request),
+                ConsumerFieldCodec.duration(request.getInvisibleDuration()),
+                ConsumerFailureText.in(request),
                 context.userAgent().startsWith(NODE));
         Completion<String> completion = sink.unary(handle -> ChangeInvisibleDurationResponse.newBuilder()
                 .setStatus(Statuses.OK)
@@ -113,7 +115,7 @@ public record LeaseHandlers(MessageLeases leases, DeliveryEncoder encoder, Insta
     }
 
     public void deadLetter(CallContext context, ForwardMessageToDeadLetterQueueRequest request, ResponseSink sink) {
-        Completion<Done> completion = sink.unary(done -> ForwardMessageToDeadLetterQueueResponse.newBuilder()
+        Completion<EmptyResult> completion = sink.unary(done -> ForwardMessageToDeadLetterQueueResponse.newBuilder()
                 .setStatus(Statuses.OK)
                 .build());
         leases.deadLetter(

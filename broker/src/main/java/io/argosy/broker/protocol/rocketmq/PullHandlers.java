@@ -5,7 +5,7 @@ import com.google.protobuf.MessageOrBuilder;
 import com.google.protobuf.Timestamp;
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.api.Completion;
-import io.argosy.broker.api.Done;
+import io.argosy.broker.api.EmptyResult;
 import io.argosy.broker.api.Offsets;
 import io.argosy.broker.api.Offsets.GroupQueue;
 import io.argosy.broker.api.Offsets.OffsetQuery;
@@ -42,9 +42,9 @@ public record PullHandlers(QueueReads reads, Offsets offsets, DeliveryEncoder en
                 request.getGroup().getName(),
                 queue(request.getMessageQueue()),
                 request.getOffset(),
-                ConsumerFields.selector(request.getFilterExpression()),
-                ConsumerFields.batchSize(request.getBatchSize(), context, ConsumerFields.BATCH_MAX),
-                ConsumerFields.waitMax(request.hasLongPollingTimeout(), request.getLongPollingTimeout()),
+                ConsumerFieldCodec.selector(request.getFilterExpression()),
+                ConsumerFieldCodec.batchSize(request.getBatchSize(), context, ConsumerFieldCodec.BATCH_MAX),
+                ConsumerFieldCodec.waitMax(request.hasLongPollingTimeout(), request.getLongPollingTimeout()),
                 isRemoting(request) ? PullMode.REMOTING_CONSUMER : mode);
         reads.pull(context, decoded, sink.streaming(this::responses));
     }
@@ -53,7 +53,7 @@ public record PullHandlers(QueueReads reads, Offsets offsets, DeliveryEncoder en
         PullMessageResponse.Builder response = PullMessageResponse.newBuilder();
         response.setStatus(result.error().map(ErrorStatuses::of).orElse(Statuses.OK));
         List<ByteString> responses =
-                ConsumerFields.responses(response.build().toByteString(), result.messages(), encoder);
+                ConsumerFieldCodec.responses(response.build().toByteString(), result.messages(), encoder);
         responses.add(
                 response.clear().setNextOffset(result.nextOffset()).build().toByteString());
         return responses;
@@ -62,7 +62,7 @@ public record PullHandlers(QueueReads reads, Offsets offsets, DeliveryEncoder en
     public void updateOffset(CallContext context, UpdateOffsetRequest request, ResponseSink sink) {
         GroupQueue queue =
                 new GroupQueue(request.getGroup().getName(), queue(request.getMessageQueue()), isRemoting(request));
-        Completion<Done> completion = sink.unary(
+        Completion<EmptyResult> completion = sink.unary(
                 done -> UpdateOffsetResponse.newBuilder().setStatus(Statuses.OK).build());
         offsets.commit(context, queue, request.getOffset(), completion);
     }

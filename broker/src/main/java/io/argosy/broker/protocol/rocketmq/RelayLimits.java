@@ -6,14 +6,14 @@ import java.time.Duration;
  * The limits for calls that wait for a leader (client-plane 2, D16).
  *
  * @param holdMax how long a call waits for a leader; 2.5 s by default. RocketMQ gRPC clients time out after 3 s
- * @param answerMargin how long before its deadline a held call gets its response at the latest; 500 ms by default
+ * @param deadlineMargin how long before its deadline a held call gets its response at the latest; 500 ms by default
  * @param heldBytesMax the total size of all requests that wait for a leader; 32 MiB by default
  * @param pauseMin the initial backoff before a bounced call is retried at the same leader; 10 ms by default, doubled on
  *     each retry
  * @param pauseMax the maximum backoff; 40 ms by default
  */
 public record RelayLimits(
-        Duration holdMax, Duration answerMargin, long heldBytesMax, Duration pauseMin, Duration pauseMax) {
+        Duration holdMax, Duration deadlineMargin, long heldBytesMax, Duration pauseMin, Duration pauseMax) {
 
     public static final RelayLimits DEFAULT = new RelayLimits(
             Duration.ofMillis(2500), Duration.ofMillis(500), 32L << 20, Duration.ofMillis(10), Duration.ofMillis(40));

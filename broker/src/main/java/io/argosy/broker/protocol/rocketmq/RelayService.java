@@ -4,8 +4,8 @@ import com.google.protobuf.ByteString;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.leader.core.Leadership;
-import io.argosy.broker.leader.core.Steps;
-import io.argosy.broker.leader.core.Timers;
+import io.argosy.broker.leader.core.MonotonicScheduler;
+import io.argosy.broker.leader.core.SerialRunner;
 import io.argosy.broker.leader.session.ClientRegistry;
 import io.argosy.proto.v1.ClientReport;
 import io.argosy.proto.v1.ClientReportAck;
@@ -17,11 +17,11 @@ import io.argosy.proto.v2.Code;
 import io.argosy.server.listener.ByteBudget;
 import io.argosy.server.listener.ClientLimits;
 import io.argosy.server.session.ClientKey;
-import io.argosy.server.session.RefusedClients;
-import io.argosy.wire.access.Identity;
+import io.argosy.server.session.ClientRejectionCache;
+import io.argosy.wire.access.AuthenticationResult;
 import io.argosy.wire.grpc.EventLoops;
-import io.argosy.wire.grpc.Rebinding;
-import io.argosy.wire.protocol.ClientMethod;
+import io.argosy.wire.grpc.MarshallerOverrides;
+import io.argosy.wire.protocol.ClientRpcMethod;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -64,16 +64,17 @@ final class RelayService extends RelayGrpc.RelayImplBase {
     /** The estimated memory of a call in addition to its request bytes. */
     private static final int OVERHEAD_BYTES = 512;
 
-    private final ClientPlaneServer.Parts parts;
-    private final RefusedClients refused;
-    private final ProducerQuestions questions;
+    private final BrokerClientServer.Dependencies parts;
+    private final ClientRejectionCache refused;
+    private final TransactionCheckDispatcher questions;
     private final Leadership leadership;
     private final ClientRegistry clients;
-    private final Timers timers;
+    private final MonotonicScheduler timers;
     private final ClientLimits limits;
-    private final Set<Incoming> streams = ConcurrentHashMap.newKeySet();
+    private final Set<InboundStream> streams = ConcurrentHashMap.newKeySet();
 
-    RelayService(ClientPlaneServer.Parts parts, RefusedClients refused, ProducerQuestions questions) {
+    RelayService(
+            BrokerClientServer.Dependencies parts, ClientRejectionCache refused, TransactionCheckDispatcher questions) {
         this.parts = parts;
         this.refused = refused;
         this.questions = questions;
@@ -81,11 +82,11 @@ final class RelayService extends RelayGrpc.RelayImplBase {
         this.clients = parts.clients();
         this.timers = parts.timers();
         this.limits = parts.clientLimits();
-        leadership.onChange(() -> timers.schedule(0, () -> streams.forEach(Incoming::drain)));
+        leadership.onChange(() -> timers.schedule(0, () -> streams.forEach(InboundStream::drain)));
     }
 
     ServerServiceDefinition definition() {
-        return Rebinding.aliasing(bindService());
+        return MarshallerOverrides.aliasing(bindService());
     }
 
     @Override
@@ -122,21 +123,21 @@ final class RelayService extends RelayGrpc.RelayImplBase {
     @Override
     public StreamObserver<RelayRequest> forward(StreamObserver<RelayResponse> answers) {
         ServerCallStreamObserver<RelayResponse> responses = (ServerCallStreamObserver<RelayResponse>) answers;
-        Incoming incoming = new Incoming(responses);
+        InboundStream incoming = new InboundStream(responses);
         streams.add(incoming);
         responses.setOnCancelHandler(incoming::abandonAll);
         return incoming;
     }
 
-    private final class Incoming implements StreamObserver<RelayRequest> {
+    private final class InboundStream implements StreamObserver<RelayRequest> {
 
         private final ServerCallStreamObserver<RelayResponse> responses;
-        private final Steps steps = new Steps(this, this::nextStep);
+        private final SerialRunner steps = new SerialRunner(this, this::nextStep);
         // This object's lock guards the following fields and all writes to the stream.
         private final RelayBatcher<RelayResponse> batcher;
         private final Map<Long, RelaySink> open = new HashMap<>();
         /** The calls in arrival order that wait for {@link #drain}, or for this replica to start serving. */
-        private final ArrayDeque<Arrived> arrived = new ArrayDeque<>();
+        private final ArrayDeque<QueuedCall> arrived = new ArrayDeque<>();
         /** The calls whose long responses clients have not read. */
         private final Map<Long, RelaySink> unread = new HashMap<>();
 
@@ -147,9 +148,9 @@ final class RelayService extends RelayGrpc.RelayImplBase {
         /** The last call that named its caller, without its request. Only {@link #receive} uses it. */
         private RelayRequest named = RelayRequest.getDefaultInstance();
 
-        private record Arrived(RelayRequest request, RelayRequest caller, RelaySink sink, long atNanos) {}
+        private record QueuedCall(RelayRequest request, RelayRequest caller, RelaySink sink, long atNanos) {}
 
-        Incoming(ServerCallStreamObserver<RelayResponse> responses) {
+        InboundStream(ServerCallStreamObserver<RelayResponse> responses) {
             this.responses = responses;
             // gRPC would pass each write to this event loop anyway, so the flush adds no change of thread.
             Executor loop = EventLoops.current().orElse(Runnable::run);
@@ -179,7 +180,7 @@ final class RelayService extends RelayGrpc.RelayImplBase {
         private void receive(RelayRequest request) {
             if (request.getCancel()) {
                 remove(request.getCallId()).ifPresent(RelaySink::abandon);
-                read(request.getCallId()).ifPresent(RelaySink::giveBackAnswer);
+                read(request.getCallId()).ifPresent(RelaySink::releaseResponse);
                 return;
             }
             if (!request.getSameCaller()) {
@@ -190,25 +191,25 @@ final class RelayService extends RelayGrpc.RelayImplBase {
             RelaySink sink = new RelaySink(this, request, named.getUser(), room ? sizeBytes : 0);
             synchronized (this) {
                 if (ended) {
-                    sink.giveBackRequest();
+                    sink.releaseRequest();
                     return;
                 }
                 if (request.getReadsBatches()) {
                     batcher.enable();
                 }
                 open.put(request.getCallId(), sink);
-                arrived.add(new Arrived(request, named, sink, timers.nanoTime()));
+                arrived.add(new QueuedCall(request, named, sink, timers.nanoTime()));
             }
             drain();
         }
 
         /** Dispatches all calls that can be dispatched now, in order. */
         void drain() {
-            steps.take();
+            steps.run();
         }
 
         private Optional<Runnable> nextStep() {
-            Arrived first = arrived.peek();
+            QueuedCall first = arrived.peek();
             if (first == null || ended || mayServeSoon(first)) {
                 return Optional.empty();
             }
@@ -220,7 +221,7 @@ final class RelayService extends RelayGrpc.RelayImplBase {
          * Returns whether the call should wait: the follower considers this replica the leader, and this replica knows
          * no other leader yet.
          */
-        private boolean mayServeSoon(Arrived first) {
+        private boolean mayServeSoon(QueuedCall first) {
             long leftNanos = first.atNanos + ARRIVING_NANOS_MAX - timers.nanoTime();
             if (leadership.view().leader().isPresent() || leftNanos <= 0) {
                 return false;
@@ -259,17 +260,17 @@ final class RelayService extends RelayGrpc.RelayImplBase {
                 sink.notLeader();
                 return;
             }
-            ClientCall called = parts.leaderCalls().get(request.getMethod());
+            LeaderMethod called = parts.leaderCalls().get(request.getMethod());
             if (called == null) {
                 // The two replicas run different versions.
                 sink.fail(Status.UNIMPLEMENTED.withDescription("the leader does not know " + request.getMethod()));
                 return;
             }
-            Identity identity = new Identity(caller.getUser(), caller.getUserProblem());
+            AuthenticationResult identity = new AuthenticationResult(caller.getUser(), caller.getUserProblem());
             String client = ClientKey.of(identity, caller.getClientId());
             if (!clients.touchAgain(client, this)) {
                 // The follower may run an older version that forwards calls of unauthenticated clients.
-                Optional<BrokerError> stranger = parts.rights().stranger(identity);
+                Optional<BrokerError> stranger = parts.rights().identityError(identity);
                 if (stranger.isPresent()) {
                     sink.reject(stranger.get());
                     return;
@@ -295,7 +296,7 @@ final class RelayService extends RelayGrpc.RelayImplBase {
                     timers.nanoTime() + TimeUnit.MILLISECONDS.toNanos(request.getDeadlineMillis()),
                     TimeUnit.MILLISECONDS.toNanos(Integer.toUnsignedLong(request.getWaitedMillis())));
             try {
-                called.answers().handle(context, request.getRequest(), sink);
+                called.handler().handle(context, request.getRequest(), sink);
             } catch (RuntimeException e) {
                 log.error("leader request failed method={} clientId={}", request.getMethod(), caller.getClientId(), e);
                 sink.refuse(Code.INTERNAL_ERROR, "see the server's log");
@@ -331,10 +332,10 @@ final class RelayService extends RelayGrpc.RelayImplBase {
                 }
                 if (last) {
                     open.remove(sink.callId);
-                    if (sink.answersLong()) {
+                    if (sink.hasLargeResponse()) {
                         frame.setTellWhenRead(true);
                         unread.put(sink.callId, sink);
-                        limits.answers().of(sink.user).takeAnyway(sink.answerBytes);
+                        limits.responses().of(sink.user).forceTake(sink.answerBytes);
                     }
                 }
                 batcher.write(frame.setCallId(sink.callId)
@@ -343,7 +344,7 @@ final class RelayService extends RelayGrpc.RelayImplBase {
                         .build());
             }
             if (last) {
-                sink.giveBackRequest();
+                sink.releaseRequest();
             }
         }
 
@@ -363,7 +364,7 @@ final class RelayService extends RelayGrpc.RelayImplBase {
                 unread.clear();
             }
             abandoned.forEach(RelaySink::abandon);
-            notRead.forEach(RelaySink::giveBackAnswer);
+            notRead.forEach(RelaySink::releaseResponse);
             gone.forEach(client -> clients.ended(client, this));
         }
     }
@@ -374,7 +375,7 @@ final class RelayService extends RelayGrpc.RelayImplBase {
      */
     private final class RelaySink implements ResponseSink {
 
-        private final Incoming incoming;
+        private final InboundStream incoming;
         private final RelayRequest request;
         private final String user;
         private final long callId;
@@ -388,7 +389,7 @@ final class RelayService extends RelayGrpc.RelayImplBase {
         private Optional<ByteString> pending = Optional.empty();
         private volatile boolean abandoned;
 
-        RelaySink(Incoming incoming, RelayRequest request, String user, int requestBytes) {
+        RelaySink(InboundStream incoming, RelayRequest request, String user, int requestBytes) {
             this.user = user;
             this.incoming = incoming;
             this.request = request;
@@ -396,17 +397,17 @@ final class RelayService extends RelayGrpc.RelayImplBase {
             this.requestBytes = requestBytes;
         }
 
-        void giveBackRequest() {
+        void releaseRequest() {
             if (requestOver.compareAndSet(false, true)) {
-                limits.requests().of(user).giveBack(requestBytes);
+                limits.requests().of(user).release(requestBytes);
             }
         }
 
-        void giveBackAnswer() {
-            limits.answers().of(user).giveBack(answerBytes);
+        void releaseResponse() {
+            limits.responses().of(user).release(answerBytes);
         }
 
-        boolean answersLong() {
+        boolean hasLargeResponse() {
             return request.getTellsWhenRead() && answerBytes > ByteBudget.SMALL_BYTES_MAX;
         }
 
@@ -445,10 +446,10 @@ final class RelayService extends RelayGrpc.RelayImplBase {
         }
 
         @Override
-        public List<ByteString> refusal(io.argosy.proto.v2.Status status) {
-            return ClientMethod.named(request.getMethod())
+        public List<ByteString> errorResponses(io.argosy.proto.v2.Status status) {
+            return ClientRpcMethod.named(request.getMethod())
                     .orElseThrow()
-                    .refusal(status, request.getRequest(), parts.clock().instant());
+                    .errorResponse(status, request.getRequest(), parts.clock().instant());
         }
 
         @Override
@@ -468,7 +469,7 @@ final class RelayService extends RelayGrpc.RelayImplBase {
         }
 
         void abandon() {
-            giveBackRequest();
+            releaseRequest();
             List<Runnable> actions;
             synchronized (whenAbandoned) {
                 abandoned = true;

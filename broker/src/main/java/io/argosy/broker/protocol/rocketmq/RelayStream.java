@@ -2,7 +2,7 @@ package io.argosy.broker.protocol.rocketmq;
 
 import com.google.protobuf.ByteString;
 import io.argosy.broker.api.CallContext;
-import io.argosy.broker.leader.core.Timers;
+import io.argosy.broker.leader.core.MonotonicScheduler;
 import io.argosy.broker.protocol.rocketmq.RoutedCall.Attempt;
 import io.argosy.proto.v1.RelayRequest;
 import io.argosy.proto.v1.RelayResponse;
@@ -32,12 +32,12 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
      * The flow-control window: the number of gRPC messages, each a response or a batch of responses, that may arrive
      * before the client has read earlier ones.
      */
-    private static final int ANSWERS_AHEAD = 8;
+    private static final int RESPONSE_WINDOW = 8;
 
     private final ReplicaId leader;
-    private final ClientLane lane;
-    private final RelayLink link;
-    private final Timers timers;
+    private final ConnectionCallDispatcher lane;
+    private final RelayConnection link;
+    private final MonotonicScheduler timers;
 
     // This object's lock guards the following fields and every use of the gRPC call.
     private final Map<Long, Attempt> unanswered = new HashMap<>();
@@ -48,7 +48,7 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
             this::write);
     private long callIds;
     private boolean ended;
-    private int answersOwed;
+    private int deferredCredits;
     private boolean leaderKeepsCaller;
     /** The context of the last call that included its caller's identity. */
     private @Nullable CallContext named;
@@ -56,7 +56,7 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
     private volatile @Nullable ClientCall<RelayRequest, RelayResponse> call;
     private @Nullable CompletableFuture<Void> proof;
 
-    RelayStream(ReplicaId leader, ClientLane lane, RelayLink link, Timers timers) {
+    RelayStream(ReplicaId leader, ConnectionCallDispatcher lane, RelayConnection link, MonotonicScheduler timers) {
         this.leader = leader;
         this.lane = lane;
         this.link = link;
@@ -68,7 +68,7 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
     }
 
     void open() {
-        CompletableFuture<Void> proving = link.proved();
+        CompletableFuture<Void> proving = link.authenticated();
         synchronized (this) {
             proof = proving;
         }
@@ -84,7 +84,7 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
     private void start() {
         ClientCall<RelayRequest, RelayResponse> started = link.newStream();
         started.start(this, new Metadata());
-        started.request(ANSWERS_AHEAD);
+        started.request(RESPONSE_WINDOW);
         synchronized (this) {
             if (ended) {
                 started.cancel("not needed any more", null);
@@ -150,13 +150,13 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
             if (entry.getValue() == attempt) {
                 long callId = entry.getKey();
                 unanswered.remove(callId);
-                tellOver(callId);
+                sendCancel(callId);
                 break;
             }
         }
     }
 
-    private synchronized void tellOver(long callId) {
+    private synchronized void sendCancel(long callId) {
         requests.write(
                 RelayRequest.newBuilder().setCallId(callId).setCancel(true).build());
     }
@@ -208,7 +208,7 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
         unfinished.remove(attempt);
         if (attempt == null) {
             if (response.getTellWhenRead()) {
-                tellOver(response.getCallId());
+                sendCancel(response.getCallId());
             }
         } else if (response.getNotLeader() || response.getOutcomeUnknown()) {
             lane.bounced(attempt, response.getOutcomeUnknown());
@@ -245,17 +245,17 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
 
     private void pass(Attempt attempt, RelayResponse response) {
         RoutedCall routed = attempt.routed;
-        if (!response.getResponse().isEmpty() && lane.beginAnswer(attempt)) {
-            routed.answer(response.getResponse());
+        if (!response.getResponse().isEmpty() && lane.beginResponse(attempt)) {
+            routed.respond(response.getResponse());
         }
         if (response.getCompleted()) {
             if (lane.finish(attempt)) {
                 routed.call.complete();
             }
             if (response.getTellWhenRead()) {
-                routed.call.onRead(() -> tellOver(response.getCallId()));
+                routed.call.onRead(() -> sendCancel(response.getCallId()));
             }
-            payOwed();
+            grantCredits();
         }
     }
 
@@ -266,18 +266,18 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
     private void replenishWhenReady(Attempt attempt) {
         RoutedCall routed = attempt.routed;
         synchronized (this) {
-            answersOwed++;
+            deferredCredits++;
         }
-        routed.call.onReady(this::payOwed);
-        routed.call.onCancel(this::payOwed);
+        routed.call.onReady(this::grantCredits);
+        routed.call.onCancel(this::grantCredits);
         if (routed.call.ready() || attempt.abandoned) {
-            payOwed();
+            grantCredits();
         }
     }
 
-    private synchronized void payOwed() {
-        int owed = answersOwed;
-        answersOwed = 0;
+    private synchronized void grantCredits() {
+        int owed = deferredCredits;
+        deferredCredits = 0;
         request(owed);
     }
 

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * Receives the encoded responses of a {@link LeaderCall}. A call either sends responses and completes, or ends through a
+ * Receives the encoded responses of a {@link LeaderRpcHandler}. A call either sends responses and completes, or ends through a
  * method of {@link PendingRequest} before its first response. After {@link #notLeader} and {@link #outcomeUnknown}, the
  * router retries the call at the next leader. Thread-safe.
  */
@@ -24,11 +24,11 @@ public interface ResponseSink extends PendingRequest {
     void complete();
 
     /** Returns the responses with which this call's method reports an error status. */
-    List<ByteString> refusal(Status status);
+    List<ByteString> errorResponses(Status status);
 
     /** Ends the call with an error status. */
     default void refuse(Code code, String text) {
-        refusal(Statuses.of(code, text)).forEach(this::next);
+        errorResponses(Statuses.of(code, text)).forEach(this::next);
         complete();
     }
 

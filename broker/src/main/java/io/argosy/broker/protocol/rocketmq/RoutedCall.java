@@ -3,20 +3,20 @@ package io.argosy.broker.protocol.rocketmq;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.argosy.broker.api.CallContext;
-import io.argosy.broker.leader.core.Timers;
-import io.argosy.broker.protocol.rocketmq.ClientCall.Messages;
-import io.argosy.broker.protocol.rocketmq.ClientCall.WithoutLeader;
+import io.argosy.broker.leader.core.MonotonicScheduler;
+import io.argosy.broker.protocol.rocketmq.LeaderMethod.MessageFlow;
+import io.argosy.broker.protocol.rocketmq.LeaderMethod.NoLeaderResponse;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.ReceiveMessageRequest;
 import io.argosy.server.rocketmq.IncomingCall;
-import io.argosy.wire.access.Identity;
+import io.argosy.wire.access.AuthenticationResult;
 import io.argosy.wire.protocol.ClientHeaders;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** A client call that is being routed to the leader. The call's {@link ClientLane} guards the mutable fields. */
+/** A client call that is being routed to the leader. The call's {@link ConnectionCallDispatcher} guards the mutable fields. */
 final class RoutedCall {
 
     /**
@@ -44,7 +44,7 @@ final class RoutedCall {
 
     final IncomingCall call;
     final CallContext context;
-    final ClientCall method;
+    final LeaderMethod method;
     /** The call's position in the arrival order of its connection. */
     final long sequence;
 
@@ -59,7 +59,7 @@ final class RoutedCall {
     boolean outcomeUnknown;
 
     /** Whether the client has received part of the response, so that the call cannot be retried at another leader. */
-    boolean answering;
+    boolean responding;
 
     /** Whether the call is charged to the budget of held calls. */
     boolean holding;
@@ -73,9 +73,10 @@ final class RoutedCall {
     boolean holdBegun;
     long holdUntilNanos;
 
-    Timers.@Nullable Handle holdTimer;
+    MonotonicScheduler.@Nullable Handle holdTimer;
 
-    RoutedCall(IncomingCall call, Identity identity, ClientCall method, long sequence, long arrivalNanos) {
+    RoutedCall(
+            IncomingCall call, AuthenticationResult identity, LeaderMethod method, long sequence, long arrivalNanos) {
         this.call = call;
         this.method = method;
         this.sequence = sequence;
@@ -99,7 +100,7 @@ final class RoutedCall {
 
         /** The sink if this replica executes the attempt; null if the attempt runs on the lane's relay stream. */
         @Nullable
-        LocalSink local;
+        LocalResponseSink local;
 
         /**
          * Whether the call was cancelled or has a newer attempt. Volatile, because it is read without the lane's lock.
@@ -130,13 +131,13 @@ final class RoutedCall {
 
     /** Returns whether the call requests messages, so that its response may be large. */
     boolean fetches() {
-        return method.messages() == Messages.OUT;
+        return method.messages() == MessageFlow.OUT;
     }
 
     /** Returns the time at which a hold that begins now expires. */
     long holdEndNanos(long nowNanos, RelayLimits limits) {
         long patience = nowNanos + limits.holdMax().toNanos();
-        long latest = call.deadlineNanos() - limits.answerMargin().toNanos();
+        long latest = call.deadlineNanos() - limits.deadlineMargin().toNanos();
         if (receives()) {
             patience = arrivalNanos + pollingNanos();
         }
@@ -144,36 +145,39 @@ final class RoutedCall {
     }
 
     /** Sends one response message to the client. Only the current attempt may call this. */
-    void answer(ByteString response) {
-        if (outcomeUnknown && method.messages() == Messages.IN) {
-            call.next(sends() ? UnknownOutcome.of(response) : UnknownOutcome.ofTogether(response));
+    void respond(ByteString response) {
+        if (outcomeUnknown && method.messages() == MessageFlow.IN) {
+            call.next(
+                    sends()
+                            ? RetriedSendResponseRewriter.of(response)
+                            : RetriedSendResponseRewriter.ofAtomicSend(response));
         } else {
             call.next(response);
         }
     }
 
     /** Rejects a call that found no leader before its hold expired (client-plane 2). */
-    void answerHoldOver() {
+    void rejectNoLeader() {
         switch (method.withoutLeader()) {
-            case NO_MESSAGE -> call.refuse(Code.MESSAGE_NOT_FOUND, "no message while there was no leader");
+            case NO_MESSAGE -> call.reject(Code.MESSAGE_NOT_FOUND, "no message while there was no leader");
             case SEND_AGAIN -> {
                 if (outcomeUnknown) {
-                    call.refuse(
+                    call.reject(
                             Code.PROXY_TIMEOUT,
                             "the leader was lost while the request was in flight, the message may be stored");
                 } else {
-                    call.refuse(
+                    call.reject(
                             givesUpWhenBusy() ? Code.HA_NOT_AVAILABLE : Code.TOO_MANY_REQUESTS,
                             "no leader now, nothing was stored, send again");
                 }
             }
             case REPEAT -> {
                 if (outcomeUnknown) {
-                    call.refuse(
+                    call.reject(
                             Code.PROXY_TIMEOUT,
                             "the leader was lost while the request was in flight; retry the request");
                 } else {
-                    call.refuse(Code.HA_NOT_AVAILABLE, "no leader now; retry the request");
+                    call.reject(Code.HA_NOT_AVAILABLE, "no leader now; retry the request");
                 }
             }
         }
@@ -188,39 +192,39 @@ final class RoutedCall {
     }
 
     /** Rejects a call that another replica may be able to route. Clients retry a send immediately after this code. */
-    void answerElsewhere() {
+    void rejectLeaving() {
         if (sends() && !outcomeUnknown) {
-            call.refuse(Code.HA_NOT_AVAILABLE, "this replica has no leader, nothing was stored, send again elsewhere");
+            call.reject(Code.HA_NOT_AVAILABLE, "this replica has no leader, nothing was stored, send again elsewhere");
         } else {
-            answerHoldOver();
+            rejectNoLeader();
         }
     }
 
     /** Rejects a call that exceeds the budget of held calls and has not reached a leader. */
-    void answerNoRoom() {
-        call.refuse(Code.TOO_MANY_REQUESTS, "too many requests are waiting for the leader, nothing was done");
+    void rejectOverBudget() {
+        call.reject(Code.TOO_MANY_REQUESTS, "too many requests are waiting for the leader, nothing was done");
     }
 
     /** Rejects a receive or pull because this replica's response memory is exhausted. */
-    void answerUnread() {
-        call.refuse(
+    void rejectMemoryFull() {
+        call.reject(
                 Code.TOO_MANY_REQUESTS,
                 "the memory for responses is exhausted by responses that clients have not read; try again");
     }
 
     boolean receives() {
-        return method.withoutLeader() == WithoutLeader.NO_MESSAGE;
+        return method.withoutLeader() == NoLeaderResponse.NO_MESSAGE;
     }
 
     private boolean sends() {
-        return method.withoutLeader() == WithoutLeader.SEND_AGAIN;
+        return method.withoutLeader() == NoLeaderResponse.SEND_AGAIN;
     }
 
     /**
      * Returns whether this is a push consumer's receive with an attempt ID, for which a retry returns the same
      * messages.
      */
-    boolean mayBeAskedAgain() {
+    boolean isRetriable() {
         ReceiveMessageRequest receive = asReceive();
         return receive.getAutoRenew() && !receive.getAttemptId().isEmpty();
     }

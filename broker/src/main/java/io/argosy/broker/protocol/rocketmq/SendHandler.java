@@ -9,7 +9,7 @@ import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.api.Publisher;
 import io.argosy.broker.api.Publisher.QueueSelection;
 import io.argosy.broker.api.Publisher.SendRequest;
-import io.argosy.server.listener.ClientPort;
+import io.argosy.server.listener.ClientListenerFactory;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.Set;
 
 /** Handles SendMessage. It locates the messages in the request without parsing or copying them. */
-public record SendHandler(Publisher publisher) implements LeaderCall {
+public record SendHandler(Publisher publisher) implements LeaderRpcHandler {
 
     /** Values of x-mq-language whose producers choose a queue for every message. */
     private static final Set<String> LANGUAGES_THAT_CHOOSE = Set.of("JAVA", "CPP", "DOTNET", "RUST");
@@ -32,7 +32,8 @@ public record SendHandler(Publisher publisher) implements LeaderCall {
         try {
             SendRequest request = decode(context, bytes);
             boolean tellsQueues = request.senderId() != 0;
-            publisher.send(context, request, sink.streaming(result -> List.of(SendResponses.of(result, tellsQueues))));
+            publisher.send(
+                    context, request, sink.streaming(result -> List.of(SendResponseEncoder.of(result, tellsQueues))));
         } catch (IOException e) {
             sink.reject(ErrorCode.MESSAGE_CORRUPTED, "the request is truncated or is not valid protobuf");
         } catch (BrokerError error) {
@@ -46,7 +47,9 @@ public record SendHandler(Publisher publisher) implements LeaderCall {
         long senderId = 0;
         CodedInputStream in = request.newCodedInput();
         // One message above the limit is enough for the publisher to reject the request.
-        for (int tag = in.readTag(); tag != 0 && messages.size() <= ClientPort.MESSAGES_MAX; tag = in.readTag()) {
+        for (int tag = in.readTag();
+                tag != 0 && messages.size() <= ClientListenerFactory.MESSAGES_MAX;
+                tag = in.readTag()) {
             if (tag == (MESSAGES_FIELD << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED)) {
                 int length = in.readRawVarint32();
                 int position = bytes.position() + in.getTotalBytesRead();

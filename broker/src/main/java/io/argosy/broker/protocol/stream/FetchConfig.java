@@ -5,7 +5,7 @@ import java.time.Duration;
 /**
  * The limits of Fetch streams.
  *
- * @param answerBytesMax the maximum payload of a response, unless its first entry is larger; caps the size that clients
+ * @param responseBytesMax the maximum payload of a response, unless its first entry is larger; caps the size that clients
  *     request. Default: 1 MiB
  * @param requestsMax the maximum number of pending requests per stream. Default: 65,536, one per queue that a client
  *     may read
@@ -16,7 +16,7 @@ import java.time.Duration;
  * @param diskThreads the number of threads that read from disk, each with a buffer for one response. Default: 2
  */
 public record FetchConfig(
-        int answerBytesMax, int requestsMax, int readyBytes, Duration waitMax, int tailThreads, int diskThreads) {
+        int responseBytesMax, int requestsMax, int readyBytes, Duration waitMax, int tailThreads, int diskThreads) {
 
     public static final FetchConfig DEFAULT = new FetchConfig(1 << 20, 1 << 16, 1 << 20, Duration.ofSeconds(30), 2, 2);
 }

@@ -6,19 +6,19 @@ import io.argosy.broker.api.BatchReads.Cursor;
 import io.argosy.broker.api.BatchReads.Lookup;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.QueueName;
-import io.argosy.broker.leader.core.Timers;
-import io.argosy.broker.leader.quota.Direction;
+import io.argosy.broker.leader.core.MonotonicScheduler;
+import io.argosy.broker.leader.quota.TrafficDirection;
 import io.argosy.broker.leader.quota.UserQuota;
-import io.argosy.broker.leader.quota.UserQuota.UsedUp;
-import io.argosy.broker.leader.quota.UserQuotas;
+import io.argosy.broker.leader.quota.UserQuota.Exhaustion;
+import io.argosy.broker.leader.quota.UserQuotaRegistry;
 import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.protocol.rocketmq.ErrorStatuses;
 import io.argosy.broker.state.queue.MessageRun;
 import io.argosy.broker.state.store.StoreClosedException;
 import io.argosy.proto.v1.FetchRequest;
 import io.argosy.proto.v2.Code;
-import io.argosy.raft.Entry;
-import io.argosy.raft.RaftNode.DamagedEntryException;
+import io.argosy.raft.LogEntry;
+import io.argosy.raft.RaftNode.CorruptEntryException;
 import io.argosy.raft.RaftNode.NotCommittedException;
 import io.argosy.raft.RaftNode.TrimmedException;
 import io.argosy.wire.name.ResourceNames;
@@ -68,11 +68,11 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
     private static final int RUNS_MIN = 8;
     private static final int RUNS_MAX = 1024;
 
-    private final Fetching fetching;
-    private final ServerCall<FetchRequest, FetchAnswer> call;
+    private final FetchService fetching;
+    private final ServerCall<FetchRequest, OutboundFetchResponse> call;
     private final StreamCaller caller;
     private final BatchReads reads;
-    private final Timers timers;
+    private final MonotonicScheduler timers;
 
     // Guarded by this. gRPC's threads, the applier, timers and workers each hold the lock only briefly.
     private final Deque<Request> ready = new ArrayDeque<>();
@@ -85,10 +85,10 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
     /** The number of requests that wait because of a quota or a paused consumer group. */
     private int slowed;
 
-    private final FetchMemory memory;
+    private final FetchMemoryAccount memory;
 
     private long timerAtNanos = Long.MAX_VALUE;
-    private Optional<Timers.Handle> timer = Optional.empty();
+    private Optional<MonotonicScheduler.Handle> timer = Optional.empty();
 
     // Only the current worker writes the following fields. The lock orders successive workers.
     /** Whether the last response was read from disk, so that the next request runs on a disk thread. */
@@ -98,7 +98,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
     /** The moving average of the payload size of a message run. */
     private int runBytes = 16 << 10;
 
-    private final class Request implements WaitingFetches.Waiter {
+    private final class Request implements ParkedFetchRegistry.Waiter {
         final FetchRequest ask;
         final long waitUntilNanos;
         int parkedTopicId;
@@ -124,13 +124,14 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
         }
     }
 
-    FetchStream(Fetching fetching, ServerCall<FetchRequest, FetchAnswer> call, StreamCaller caller) {
+    FetchStream(FetchService fetching, ServerCall<FetchRequest, OutboundFetchResponse> call, StreamCaller caller) {
         this.fetching = fetching;
         this.call = call;
         this.caller = caller;
         this.timers = fetching.leading().timers();
         this.reads = fetching.leading().batchReads();
-        this.memory = new FetchMemory(caller.connection(), caller.identity().user());
+        this.memory =
+                new FetchMemoryAccount(caller.connection(), caller.identity().user());
     }
 
     // The following methods run on gRPC's threads.
@@ -177,13 +178,13 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
         synchronized (this) {
             held = memory.clearUnread();
         }
-        giveBackUnread(held);
+        releaseUnread(held);
         schedule();
     }
 
-    private void giveBackUnread(long bytes) {
+    private void releaseUnread(long bytes) {
         fetching.addUnread(-bytes);
-        memory.giveBackUnread(bytes);
+        memory.releaseUnread(bytes);
     }
 
     @Override
@@ -211,10 +212,10 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
             parked.clear();
             held = memory.clearUnread();
             memory.releaseRequests();
-            timer.ifPresent(Timers.Handle::cancel);
+            timer.ifPresent(MonotonicScheduler.Handle::cancel);
         }
         waiting.forEach(request -> fetching.waiting().remove(request.parkedTopicId, request.ask.getQueueId(), request));
-        giveBackUnread(held);
+        releaseUnread(held);
         fetching.closed(this);
     }
 
@@ -298,7 +299,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
             fetching.execute(disk, this::run);
         }
         if (tired) {
-            fetching.rest(timers.nanoTime() - begunNanos);
+            fetching.pause(timers.nanoTime() - begunNanos);
         }
     }
 
@@ -331,16 +332,16 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
             }
             request.quota = fetching.quotas().of(caller);
             long nowNanos = timers.nanoTime();
-            Optional<UsedUp> usedUp =
-                    request.quota.flatMap(quota -> quota.usedUp(Direction.OUT, caller.connection(), nowNanos));
+            Optional<Exhaustion> usedUp = request.quota.flatMap(
+                    quota -> quota.exhausted(TrafficDirection.OUT, caller.connection(), nowNanos));
             if (usedUp.isPresent()) {
-                return slow(request, request.quota.get(), usedUp.get(), nowNanos);
+                return throttle(request, request.quota.get(), usedUp.get(), nowNanos);
             }
             return serve(request, cursor);
         } catch (BrokerError refusal) {
-            return refuse(request, ErrorStatuses.code(refusal.code()), refusal.text());
+            return reject(request, ErrorStatuses.code(refusal.code()), refusal.text());
         } catch (StoreClosedException e) {
-            return refuse(request, Code.INTERNAL_ERROR, "the replica is stopping");
+            return reject(request, Code.INTERNAL_ERROR, "the replica is stopping");
         } catch (RuntimeException e) {
             log.error(
                     "cannot read topic={} queueId={} offset={} clientId={} address={}",
@@ -350,7 +351,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
                     caller.clientId(),
                     caller.address(),
                     e);
-            return refuse(request, Code.INTERNAL_ERROR, "messages cannot be read now");
+            return reject(request, Code.INTERNAL_ERROR, "messages cannot be read now");
         }
     }
 
@@ -358,16 +359,16 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
      * Delays a request that exceeds a quota, and rejects it only when its wait time is over. An immediate response
      * would make the client retry immediately.
      */
-    private boolean slow(Request request, UserQuota quota, UsedUp usedUp, long nowNanos) {
+    private boolean throttle(Request request, UserQuota quota, Exhaustion usedUp, long nowNanos) {
         if (!request.slowed) {
             request.slowed = true;
             request.slowedUntilNanos =
-                    nowNanos + Math.max(UserQuotas.PATIENCE_NANOS, request.waitUntilNanos - nowNanos);
-            quota.slowed(usedUp.quota());
+                    nowNanos + Math.max(UserQuotaRegistry.REJECT_DELAY_NANOS, request.waitUntilNanos - nowNanos);
+            quota.throttled(usedUp.quota());
         }
         long leftNanos = request.slowedUntilNanos - nowNanos;
         if (leftNanos <= 0) {
-            throw quota.refuse(usedUp.quota());
+            throw quota.reject(usedUp.quota());
         }
         return serveLater(request, Math.min(leftNanos, usedUp.nanos()));
     }
@@ -415,46 +416,48 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
     private boolean serve(Request request, Cursor cursor) {
         FetchRequest ask = request.ask;
         int bytesMax =
-                Math.min(ask.getBytesMax() <= 0 ? Integer.MAX_VALUE : ask.getBytesMax(), fetching.answerBytesMax());
+                Math.min(ask.getBytesMax() <= 0 ? Integer.MAX_VALUE : ask.getBytesMax(), fetching.responseBytesMax());
         Lookup lookup = cursor.locate(Math.max(RUNS_MIN, Math.min(RUNS_MAX, bytesMax / runBytes + RUNS_MIN)));
         if (lookup.error().isPresent()) {
-            return refuse(request, lookup);
+            return reject(request, lookup);
         }
         if (lookup.runs().isEmpty()) {
             return park(request, cursor, lookup.bounds());
         }
         try {
             return read(request, cursor, lookup, bytesMax);
-        } catch (TrimmedException | DamagedEntryException | NotCommittedException e) {
+        } catch (TrimmedException | CorruptEntryException | NotCommittedException e) {
             // While a snapshot is installed, the state is ahead of the entries that can be read.
-            return refuse(request, cursor.unreadable());
+            return reject(request, cursor.unreadable());
         }
     }
 
-    private boolean refuse(Request request, Code code, String text) {
+    private boolean reject(Request request, Code code, String text) {
         return sendEmpty(request, code, text, 0, Bounds.NONE);
     }
 
-    private boolean refuse(Request request, Lookup lookup) {
+    private boolean reject(Request request, Lookup lookup) {
         BrokerError error = lookup.error().orElseThrow();
         return sendEmpty(request, ErrorStatuses.code(error.code()), error.text(), lookup.nextOffset(), lookup.bounds());
     }
 
     private boolean sendEmpty(Request request, Code code, String text, long nextOffset, Bounds bounds) {
-        return send(request, FetchAnswer.empty(request.ask.getCorrelation(), code, text, nextOffset, bounds), 0);
+        return send(
+                request, OutboundFetchResponse.empty(request.ask.getCorrelation(), code, text, nextOffset, bounds), 0);
     }
 
     private boolean read(Request request, Cursor cursor, Lookup lookup, int bytesMax) {
         FetchRequest ask = request.ask;
         List<MessageRun> runs = lookup.runs();
         MessageLog reader = fetching.leading().log();
-        FetchAnswer.Builder answer = new FetchAnswer.Builder(caller.fullName(ask.getTopic()), group(ask));
-        DiskEntries disk = new DiskEntries(
-                runs, fetching.sharedEntries(), indexes -> reader.readScattered(indexes, fetching.room()));
+        OutboundFetchResponse.Builder answer =
+                new OutboundFetchResponse.Builder(caller.fullName(ask.getTopic()), group(ask));
+        FetchDiskReader disk = new FetchDiskReader(
+                runs, fetching.sharedEntries(), indexes -> reader.readScattered(indexes, fetching.readBuffer()));
         boolean fromDisk = false;
         while (answer.runs() < runs.size() && (answer.isEmpty() || answer.payloadBytes() < bytesMax)) {
             MessageRun run = runs.get(answer.runs());
-            Optional<Entry> entry = reader.cached(run.logIndex());
+            Optional<LogEntry> entry = reader.cached(run.logIndex());
             if (entry.isEmpty() && onDisk) {
                 fromDisk = true;
                 entry = disk.entryOf(answer.runs());
@@ -473,7 +476,8 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
             readDisk = true;
             fetching.sentFromDisk(answer.payloadBytes(), messages);
         }
-        request.quota.ifPresent(quota -> quota.take(Direction.OUT, messages, answer.payloadBytes(), timers.nanoTime()));
+        request.quota.ifPresent(
+                quota -> quota.take(TrafficDirection.OUT, messages, answer.payloadBytes(), timers.nanoTime()));
         cursor.sent(answer.nextOffset());
         return send(request, answer.build(ask.getCorrelation(), lookup.bounds()), answer.payloadBytes());
     }
@@ -512,12 +516,12 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
         if (timer.isPresent() && timerAtNanos - atNanos <= 0) {
             return;
         }
-        timer.ifPresent(Timers.Handle::cancel);
+        timer.ifPresent(MonotonicScheduler.Handle::cancel);
         timerAtNanos = atNanos;
-        timer = Optional.of(timers.schedule(leftNanos, this::timeIsUp));
+        timer = Optional.of(timers.schedule(leftNanos, this::expireParked));
     }
 
-    private void timeIsUp() {
+    private void expireParked() {
         List<Request> late = new ArrayList<>();
         synchronized (this) {
             timer = Optional.empty();
@@ -543,7 +547,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
         schedule();
     }
 
-    private boolean send(Request request, FetchAnswer answer, int payloadBytes) {
+    private boolean send(Request request, OutboundFetchResponse answer, int payloadBytes) {
         call.sendMessage(answer);
         fetching.sent(payloadBytes);
         synchronized (this) {

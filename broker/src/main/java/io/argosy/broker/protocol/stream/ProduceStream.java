@@ -5,24 +5,24 @@ import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.Completion;
 import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.api.PendingRequest;
-import io.argosy.broker.leader.Leading;
+import io.argosy.broker.leader.LeaderLayer;
 import io.argosy.broker.leader.core.Leadership.View;
-import io.argosy.broker.leader.core.Steps;
-import io.argosy.broker.leader.core.Timers;
-import io.argosy.broker.leader.quota.Direction;
+import io.argosy.broker.leader.core.MonotonicScheduler;
+import io.argosy.broker.leader.core.SerialRunner;
+import io.argosy.broker.leader.quota.TrafficDirection;
 import io.argosy.broker.leader.quota.UserQuota;
-import io.argosy.broker.leader.quota.UserQuota.UsedUp;
-import io.argosy.broker.leader.quota.UserQuotas;
+import io.argosy.broker.leader.quota.UserQuota.Exhaustion;
+import io.argosy.broker.leader.quota.UserQuotaRegistry;
 import io.argosy.broker.protocol.rocketmq.ErrorStatuses;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.ProduceOutcome;
 import io.argosy.proto.v1.ProduceResponse;
 import io.argosy.proto.v2.Code;
-import io.argosy.server.listener.ExpansionLimit;
+import io.argosy.server.listener.DecompressionRateLimiter;
 import io.argosy.wire.access.Quota;
 import io.argosy.wire.batch.CompactBatch;
-import io.argosy.wire.bulk.BatchIn;
-import io.argosy.wire.bulk.BatchIn.Place;
+import io.argosy.wire.bulk.InboundProduceRequest;
+import io.argosy.wire.bulk.InboundProduceRequest.BatchRange;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
@@ -38,36 +38,36 @@ import org.slf4j.LoggerFactory;
  * The server side of one Produce stream. Batches are proposed in arrival order. They wait while there is no leader, and
  * the client is redirected if another replica is the leader.
  *
- * <p>As in the dispatcher of unary calls, only {@link #drain} dispatches batches, in {@link Steps}. A request gets its
+ * <p>As in the dispatcher of unary calls, only {@link #drain} dispatches batches, in {@link SerialRunner}. A request gets its
  * response when all its batches have an outcome, and counts as in flight until then. While too many bytes are in
  * flight, the stream stops reading, which closes the client's flow-control window.
  */
-final class ProduceStream extends ServerCall.Listener<BatchIn> {
+final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
 
     private static final Logger log = LoggerFactory.getLogger(ProduceStream.class);
 
-    private final ServerCall<BatchIn, ProduceResponse> call;
+    private final ServerCall<InboundProduceRequest, ProduceResponse> call;
     private final StreamCaller caller;
     /** The user whose memory share is charged. It is fixed, because the caller's key can be revoked at any time. */
     private final String chargedUser;
 
-    private final BulkService service;
-    private final Leading leading;
-    private final UserQuotas quotas;
-    private final Steps steps = new Steps(this, this::nextStep);
+    private final ProduceFetchService service;
+    private final LeaderLayer leading;
+    private final UserQuotaRegistry quotas;
+    private final SerialRunner steps = new SerialRunner(this, this::nextStep);
 
     // Guarded by this. Network threads, the applier and timers all use the stream, and a gRPC call is not thread-safe.
     private final Deque<Request> waiting = new ArrayDeque<>();
-    private Timers.@Nullable Handle holdTimer;
-    private long bytesUnderWay;
-    private int requestsUnderWay;
+    private MonotonicScheduler.@Nullable Handle holdTimer;
+    private long inFlightBytes;
+    private int inFlightRequests;
     private boolean paused;
     private long waitingBytes;
     /**
      * Present while a quota delays the first request. All waiting requests are then charged to that user's waiting
      * bytes.
      */
-    private Optional<Slowed> slowed = Optional.empty();
+    private Optional<Throttling> slowed = Optional.empty();
 
     /** The producer ID of the stream's batches. A client normally uses only one. */
     private volatile long producer;
@@ -77,14 +77,15 @@ final class ProduceStream extends ServerCall.Listener<BatchIn> {
     private boolean ending;
     private boolean ended;
 
-    private record Slowed(UserQuota user, Quota quota) {}
+    private record Throttling(UserQuota user, Quota quota) {}
 
     /**
      * A request and the outcomes of its batches so far, which the stream's lock guards.
      *
      * @param topic the full topic name
      */
-    private record Request(BatchIn in, String topic, long arrivalNanos, ProduceResponse.Builder outcomes) {
+    private record Request(
+            InboundProduceRequest in, String topic, long arrivalNanos, ProduceResponse.Builder outcomes) {
 
         boolean isDecided() {
             return outcomes.getOutcomesCount() == in.batches().size();
@@ -92,11 +93,11 @@ final class ProduceStream extends ServerCall.Listener<BatchIn> {
     }
 
     ProduceStream(
-            ServerCall<BatchIn, ProduceResponse> call,
+            ServerCall<InboundProduceRequest, ProduceResponse> call,
             StreamCaller caller,
-            BulkService service,
-            Leading leading,
-            UserQuotas quotas) {
+            ProduceFetchService service,
+            LeaderLayer leading,
+            UserQuotaRegistry quotas) {
         this.call = call;
         this.caller = caller;
         this.chargedUser = caller.identity().user();
@@ -111,7 +112,7 @@ final class ProduceStream extends ServerCall.Listener<BatchIn> {
     }
 
     @Override
-    public void onMessage(BatchIn in) {
+    public void onMessage(InboundProduceRequest in) {
         int sizeBytes = in.bytes().length;
         caller.connection().enableLargeFramesFor(chargedUser, sizeBytes);
         Request request =
@@ -120,22 +121,22 @@ final class ProduceStream extends ServerCall.Listener<BatchIn> {
             if (ended) {
                 return;
             }
-            if (slowed.isPresent() && !slowed.get().user.mayWait(sizeBytes, service.slowedBytesMax())) {
-                refuseAtOnce(request, slowed.get().user.refuse(slowed.get().quota));
+            if (slowed.isPresent() && !slowed.get().user.mayWait(sizeBytes, service.throttledBytesMax())) {
+                rejectNow(request, slowed.get().user.reject(slowed.get().quota));
                 return;
             }
             if (!service.take(chargedUser, sizeBytes)) {
                 slowed.ifPresent(by -> by.user.waited(sizeBytes));
-                refuseAtOnce(
+                rejectNow(
                         request,
                         new BrokerError(ErrorCode.TOO_MANY_REQUESTS, "too many batches are in flight on this replica"));
                 return;
             }
-            bytesUnderWay += sizeBytes;
-            requestsUnderWay++;
+            inFlightBytes += sizeBytes;
+            inFlightRequests++;
             waiting.add(request);
             waitingBytes += sizeBytes;
-            if (bytesUnderWay < ProduceLimits.DEFAULT.streamBytesMax()) {
+            if (inFlightBytes < ProduceLimits.DEFAULT.streamBytesMax()) {
                 call.request(1);
             } else {
                 paused = true;
@@ -145,9 +146,9 @@ final class ProduceStream extends ServerCall.Listener<BatchIn> {
     }
 
     /** Rejects all batches of a request that exceeds a memory limit. */
-    private void refuseAtOnce(Request request, BrokerError why) {
+    private void rejectNow(Request request, BrokerError why) {
         for (int ordinal = 0; ordinal < request.in.batches().size(); ordinal++) {
-            add(request, refused(request, ordinal, ErrorStatuses.code(why.code()), why.text(), ""));
+            add(request, errorOutcome(request, ordinal, ErrorStatuses.code(why.code()), why.text(), ""));
         }
         call.sendMessage(request.outcomes.build());
         call.request(1);
@@ -155,7 +156,7 @@ final class ProduceStream extends ServerCall.Listener<BatchIn> {
 
     /** Dispatches all requests that can be dispatched now. Call this after any change that may allow a dispatch. */
     void drain() {
-        steps.take();
+        steps.run();
     }
 
     private Optional<Runnable> nextStep() {
@@ -180,7 +181,7 @@ final class ProduceStream extends ServerCall.Listener<BatchIn> {
     }
 
     private Optional<Runnable> withinQuota(UserQuota quota, Request first, long holdNanos, long nowNanos) {
-        Optional<UsedUp> usedUp = quota.usedUp(Direction.IN, caller.connection(), nowNanos);
+        Optional<Exhaustion> usedUp = quota.exhausted(TrafficDirection.IN, caller.connection(), nowNanos);
         if (usedUp.isPresent() && holdNanos > 0 && isSlowed(quota, usedUp.get().quota())) {
             stopHolding();
             hold(Math.min(holdNanos, usedUp.get().nanos()));
@@ -188,21 +189,21 @@ final class ProduceStream extends ServerCall.Listener<BatchIn> {
         }
         removeFirst();
         if (usedUp.isPresent()) {
-            BrokerError error = quota.refuse(usedUp.get().quota());
+            BrokerError error = quota.reject(usedUp.get().quota());
             return Optional.of(() -> endAll(first, batch -> batch.reject(error)));
         }
-        quota.take(Direction.IN, messages(first.in), first.in.bytes().length, nowNanos);
+        quota.take(TrafficDirection.IN, messages(first.in), first.in.bytes().length, nowNanos);
         return Optional.of(() -> take(first, true));
     }
 
     /** Marks the stream as throttled. Returns false if the user already has too many waiting bytes. */
     private boolean isSlowed(UserQuota user, Quota quota) {
         if (slowed.isEmpty()) {
-            if (!user.mayWait(waitingBytes, service.slowedBytesMax())) {
+            if (!user.mayWait(waitingBytes, service.throttledBytesMax())) {
                 return false;
             }
-            user.slowed(quota);
-            slowed = Optional.of(new Slowed(user, quota));
+            user.throttled(quota);
+            slowed = Optional.of(new Throttling(user, quota));
         }
         return true;
     }
@@ -217,7 +218,7 @@ final class ProduceStream extends ServerCall.Listener<BatchIn> {
         slowed = Optional.empty();
     }
 
-    private static long messages(BatchIn in) {
+    private static long messages(InboundProduceRequest in) {
         return in.batches().stream()
                 .mapToLong(batch -> CompactBatch.claimedCount(in.bytes(), batch.at(), batch.sizeBytes()))
                 .sum();
@@ -262,9 +263,9 @@ final class ProduceStream extends ServerCall.Listener<BatchIn> {
     }
 
     /** The leader decompresses each batch once to validate it. Returns why this request may not cause that work. */
-    private Optional<BrokerError> chargeExpansion(BatchIn in) {
+    private Optional<BrokerError> chargeExpansion(InboundProduceRequest in) {
         long bodiesBytes = 0;
-        for (Place batch : in.batches()) {
+        for (BatchRange batch : in.batches()) {
             bodiesBytes += CompactBatch.claimedBodiesBytes(in.bytes(), batch.at(), batch.sizeBytes());
         }
         if (in.batches().size() > 1 && bodiesBytes > CompactBatch.BODIES_BYTES_MAX) {
@@ -273,9 +274,9 @@ final class ProduceStream extends ServerCall.Listener<BatchIn> {
                     "the bodies in the request have " + bodiesBytes + " bytes when decompressed, at most "
                             + CompactBatch.BODIES_BYTES_MAX + " are allowed"));
         }
-        ExpansionLimit expansions = service.expansions();
+        DecompressionRateLimiter expansions = service.expansions();
         if (bodiesBytes > expansions.allowedBytes(chargedUser, caller.connection(), in.bytes().length)) {
-            return Optional.of(new BrokerError(ErrorCode.TOO_MANY_REQUESTS, ExpansionLimit.EXCEEDED));
+            return Optional.of(new BrokerError(ErrorCode.TOO_MANY_REQUESTS, DecompressionRateLimiter.EXCEEDED));
         }
         expansions.charge(chargedUser, caller.connection(), in.bytes().length, bodiesBytes);
         return Optional.empty();
@@ -289,7 +290,7 @@ final class ProduceStream extends ServerCall.Listener<BatchIn> {
 
     private void publish(Request request, int ordinal, BatchPublisher.Writer publishing) {
         BatchCompletion completion = new BatchCompletion(request, ordinal);
-        Place batch = completion.batch;
+        BatchRange batch = completion.batch;
         long by = completion.producerId();
         if (by != 0 && by != producer && service.owners().isOfAnother(by, user())) {
             completion.reject(
@@ -316,7 +317,7 @@ final class ProduceStream extends ServerCall.Listener<BatchIn> {
     }
 
     /** Assigns the producer ID to this user after a batch was stored, unless another user has claimed the ID first. */
-    private void note(long by) {
+    private void claimProducer(long by) {
         String user = user();
         synchronized (this) {
             if (ended || producer == by) {
@@ -338,7 +339,7 @@ final class ProduceStream extends ServerCall.Listener<BatchIn> {
         }
     }
 
-    private void answer(Request request, ProduceOutcome outcome) {
+    private void respond(Request request, ProduceOutcome outcome) {
         synchronized (this) {
             add(request, outcome);
             if (!request.isDecided()) {
@@ -349,7 +350,7 @@ final class ProduceStream extends ServerCall.Listener<BatchIn> {
                 return;
             }
             call.sendMessage(request.outcomes.build());
-            if (paused && bytesUnderWay < ProduceLimits.DEFAULT.streamBytesMax()) {
+            if (paused && inFlightBytes < ProduceLimits.DEFAULT.streamBytesMax()) {
                 paused = false;
                 call.request(1);
             }
@@ -362,7 +363,7 @@ final class ProduceStream extends ServerCall.Listener<BatchIn> {
 
         private final Request request;
         private final int ordinal;
-        private final Place batch;
+        private final BatchRange batch;
 
         BatchCompletion(Request request, int ordinal) {
             this.request = request;
@@ -379,10 +380,10 @@ final class ProduceStream extends ServerCall.Listener<BatchIn> {
         public void complete(Long baseOffset) {
             long by = producerId();
             if (by != 0 && by != producer) {
-                note(by);
+                claimProducer(by);
             }
             Optional<TopicView> topic = leading.state().topics().topic(request.topic);
-            answer(
+            respond(
                     request,
                     ProduceOutcome.newBuilder()
                             .setCorrelation(request.in.correlation() + ordinal)
@@ -395,7 +396,7 @@ final class ProduceStream extends ServerCall.Listener<BatchIn> {
 
         @Override
         public void reject(BrokerError error) {
-            answer(request, refused(request, ordinal, ErrorStatuses.code(error.code()), error.text(), ""));
+            respond(request, errorOutcome(request, ordinal, ErrorStatuses.code(error.code()), error.text(), ""));
         }
 
         @Override
@@ -411,7 +412,7 @@ final class ProduceStream extends ServerCall.Listener<BatchIn> {
         }
 
         private void redirect(Code code, String reason) {
-            answer(request, refused(request, ordinal, code, reason, service.leaderAddress()));
+            respond(request, errorOutcome(request, ordinal, code, reason, service.leaderAddress()));
         }
 
         /** A batch cannot be cancelled: its memory is released only when it has an outcome. */
@@ -424,7 +425,7 @@ final class ProduceStream extends ServerCall.Listener<BatchIn> {
         public void onCancel(Runnable action) {}
     }
 
-    private static ProduceOutcome refused(Request request, int ordinal, Code code, String reason, String leader) {
+    private static ProduceOutcome errorOutcome(Request request, int ordinal, Code code, String reason, String leader) {
         return ProduceOutcome.newBuilder()
                 .setCorrelation(request.in.correlation() + ordinal)
                 .setCode(code.getNumber())
@@ -438,10 +439,10 @@ final class ProduceStream extends ServerCall.Listener<BatchIn> {
         service.meter().answered(outcome.getCode(), leading.timers().nanoTime() - request.arrivalNanos);
     }
 
-    private void done(BatchIn in) {
-        service.giveBack(chargedUser, in.bytes().length);
-        bytesUnderWay -= in.bytes().length;
-        requestsUnderWay--;
+    private void done(InboundProduceRequest in) {
+        service.release(chargedUser, in.bytes().length);
+        inFlightBytes -= in.bytes().length;
+        inFlightRequests--;
     }
 
     /** Ends the stream after responding to the in-flight requests, because the client has finished sending. */
@@ -456,7 +457,7 @@ final class ProduceStream extends ServerCall.Listener<BatchIn> {
     }
 
     private void closeIfOver() {
-        if (ending && !ended && requestsUnderWay == 0) {
+        if (ending && !ended && inFlightRequests == 0) {
             over();
             call.close(Status.OK, new Metadata());
         }

@@ -2,7 +2,7 @@ package io.argosy.broker.protocol.stream;
 
 import io.argosy.broker.api.Caller;
 import io.argosy.server.listener.ClientConnection;
-import io.argosy.wire.access.Identity;
+import io.argosy.wire.access.AuthenticationResult;
 import io.argosy.wire.name.Namespaces;
 import io.argosy.wire.protocol.ClientHeaders;
 import java.util.function.Function;
@@ -14,7 +14,7 @@ import java.util.function.Supplier;
  */
 record StreamCaller(
         ClientHeaders headers,
-        Function<ClientHeaders, Identity> identities,
+        Function<ClientHeaders, AuthenticationResult> identities,
         Supplier<Namespaces> namespaces,
         ClientConnection connection)
         implements Caller {
@@ -26,7 +26,7 @@ record StreamCaller(
 
     @Override
     public String ownName(String topic) {
-        return Namespaces.strip(namespaces.get().apart(headers.namespace()), topic);
+        return Namespaces.strip(namespaces.get().isolated(headers.namespace()), topic);
     }
 
     @Override
@@ -35,7 +35,7 @@ record StreamCaller(
     }
 
     @Override
-    public Identity identity() {
+    public AuthenticationResult identity() {
         return identities.apply(headers);
     }
 

@@ -6,14 +6,14 @@ import java.nio.ByteBuffer;
  * The CONFIGURE command that changes the lifecycle stage of the broker group. The package documentation specifies the
  * layout.
  *
- * @param emptyAtIndex for {@link Stage#GONE}: the applied index at which the broker group was found empty. The command
+ * @param emptyAtIndex for {@link BrokerGroupStage#GONE}: the applied index at which the broker group was found empty. The command
  *     takes effect only if it is the very next entry, because an entry in between may have stored a message
  */
-public record ConfigureBrokerGroup(long timestampMillis, Stage stage, long emptyAtIndex) implements Command {
+public record ConfigureBrokerGroup(long timestampMillis, BrokerGroupStage stage, long emptyAtIndex) implements Command {
     private static final byte SUBJECT = 2;
 
     /** Returns whether a CONFIGURE payload targets the broker group rather than a topic. */
-    public static boolean isIn(ByteBuffer payload) {
+    public static boolean matches(ByteBuffer payload) {
         return payload.remaining() > HEADER_BYTES && payload.get(payload.position() + HEADER_BYTES) == SUBJECT;
     }
 
@@ -24,7 +24,7 @@ public record ConfigureBrokerGroup(long timestampMillis, Stage stage, long empty
 
     @Override
     public ByteBuffer encode() {
-        return Fixed.begin(this, 1 + 1 + 8)
+        return CommandCodec.begin(this, 1 + 1 + 8)
                 .put(SUBJECT)
                 .put(stage.code())
                 .putLong(emptyAtIndex)
@@ -36,12 +36,12 @@ public record ConfigureBrokerGroup(long timestampMillis, Stage stage, long empty
      *     version
      */
     public static ConfigureBrokerGroup decode(ByteBuffer payload) {
-        return Fixed.decode(payload, Kind.CONFIGURE, (timestampMillis, rest) -> {
+        return CommandCodec.decode(payload, Kind.CONFIGURE, (timestampMillis, rest) -> {
             byte subject = rest.get();
             if (subject != SUBJECT) {
                 throw new IllegalArgumentException("CONFIGURE command of the subject " + subject);
             }
-            return new ConfigureBrokerGroup(timestampMillis, Stage.ofCode(rest.get()), rest.getLong());
+            return new ConfigureBrokerGroup(timestampMillis, BrokerGroupStage.ofCode(rest.get()), rest.getLong());
         });
     }
 }

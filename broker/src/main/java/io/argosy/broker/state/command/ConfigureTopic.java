@@ -23,21 +23,22 @@ public record ConfigureTopic(long timestampMillis, String name, TopicSettings se
 
     @Override
     public ByteBuffer encode() {
-        byte[] nameBytes = Texts.encode(name);
+        byte[] nameBytes = CommandStringCodec.encode(name);
         byte[] attributes = settings.encode();
-        ByteBuffer payload = Fixed.begin(this, Fixed.version(copy), 1 + nameBytes.length + attributes.length);
+        ByteBuffer payload =
+                CommandCodec.begin(this, CommandCodec.version(copy), 1 + nameBytes.length + attributes.length);
         return payload.put(SUBJECT).put(nameBytes).put(attributes).flip();
     }
 
     /** @throws IllegalArgumentException if the bytes are not a CONFIGURE command of a topic and of a known version */
     public static ConfigureTopic decode(ByteBuffer payload) {
-        boolean copy = Fixed.isCopy(payload);
-        return Fixed.decode(payload, Kind.CONFIGURE, Fixed.version(copy), (timestampMillis, rest) -> {
+        boolean copy = CommandCodec.isCopy(payload);
+        return CommandCodec.decode(payload, Kind.CONFIGURE, CommandCodec.version(copy), (timestampMillis, rest) -> {
             byte subject = rest.get();
             if (subject != SUBJECT) {
                 throw new IllegalArgumentException("CONFIGURE command of the unknown subject " + subject);
             }
-            return new ConfigureTopic(timestampMillis, Texts.get(rest), TopicSettings.decode(rest), copy);
+            return new ConfigureTopic(timestampMillis, CommandStringCodec.get(rest), TopicSettings.decode(rest), copy);
         });
     }
 }

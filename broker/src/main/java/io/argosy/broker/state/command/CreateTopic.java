@@ -10,14 +10,14 @@ import java.util.OptionalInt;
  *
  * @param name the topic name, validated by the proposer
  * @param retention the minimum time for which messages are retained
- * @param changedMillis the modification time of the settings, see {@link ChangeTime}; nonzero from feature level 9 on
+ * @param changedMillis the modification time of the settings, see {@link SettingsTimestamp}; nonzero from feature level 9 on
  */
 public record CreateTopic(
         long timestampMillis,
         String name,
         int queueCount,
         Duration retention,
-        WhenFull whenFull,
+        FullLogPolicy whenFull,
         TopicType type,
         long changedMillis)
         implements Command {
@@ -33,11 +33,16 @@ public record CreateTopic(
 
     /** Creates the command with default settings, which every broker version can apply. */
     public CreateTopic(long timestampMillis, String name, int queueCount, Duration retention) {
-        this(timestampMillis, name, queueCount, retention, WhenFull.DELETE_OLDEST, TopicType.NORMAL);
+        this(timestampMillis, name, queueCount, retention, FullLogPolicy.DELETE_OLDEST, TopicType.NORMAL);
     }
 
     public CreateTopic(
-            long timestampMillis, String name, int queueCount, Duration retention, WhenFull whenFull, TopicType type) {
+            long timestampMillis,
+            String name,
+            int queueCount,
+            Duration retention,
+            FullLogPolicy whenFull,
+            TopicType type) {
         this(timestampMillis, name, queueCount, retention, whenFull, type, 0);
     }
 
@@ -58,18 +63,18 @@ public record CreateTopic(
 
     @Override
     public ByteBuffer encode() {
-        byte[] nameBytes = Texts.encode(name);
-        boolean plain = whenFull == WhenFull.DELETE_OLDEST && type == TopicType.NORMAL && changedMillis == 0;
+        byte[] nameBytes = CommandStringCodec.encode(name);
+        boolean plain = whenFull == FullLogPolicy.DELETE_OLDEST && type == TopicType.NORMAL && changedMillis == 0;
         byte[] settings = plain ? new byte[0] : settings().encode();
-        ByteBuffer payload =
-                Fixed.begin(this, plain ? VERSION : VERSION_SETTINGS, 4 + 8 + nameBytes.length + settings.length);
+        ByteBuffer payload = CommandCodec.begin(
+                this, plain ? VERSION : VERSION_SETTINGS, 4 + 8 + nameBytes.length + settings.length);
         payload.putInt(queueCount).putLong(retention.toMillis());
         return payload.put(nameBytes).put(settings).flip();
     }
 
     private TopicSettings settings() {
         return new TopicSettings(
-                Optional.of(whenFull).filter(value -> value != WhenFull.DELETE_OLDEST),
+                Optional.of(whenFull).filter(value -> value != FullLogPolicy.DELETE_OLDEST),
                 Optional.empty(),
                 Optional.of(type).filter(value -> value != TopicType.NORMAL),
                 Optional.empty(),
@@ -81,11 +86,11 @@ public record CreateTopic(
     /** @throws IllegalArgumentException if the bytes are not a CREATE_TOPIC command of a known version */
     public static CreateTopic decode(ByteBuffer payload) {
         boolean settings = payload.remaining() >= HEADER_BYTES && Command.versionOf(payload) == VERSION_SETTINGS;
-        return Fixed.decode(
+        return CommandCodec.decode(
                 payload, Kind.CREATE_TOPIC, settings ? VERSION_SETTINGS : VERSION, (timestampMillis, rest) -> {
                     int queueCount = rest.getInt();
                     Duration retention = Duration.ofMillis(rest.getLong());
-                    String name = Texts.get(rest);
+                    String name = CommandStringCodec.get(rest);
                     if (!settings) {
                         return new CreateTopic(timestampMillis, name, queueCount, retention);
                     }
@@ -95,7 +100,7 @@ public record CreateTopic(
                             name,
                             queueCount,
                             retention,
-                            said.whenFull().orElse(WhenFull.DELETE_OLDEST),
+                            said.whenFull().orElse(FullLogPolicy.DELETE_OLDEST),
                             said.type().orElse(TopicType.NORMAL),
                             said.changedMillis());
                 });

@@ -10,8 +10,8 @@ import java.nio.ByteBuffer;
  */
 public record DeleteTopic(long timestampMillis, String name, long untilMillis) implements Command {
 
-    private static final byte VERSION_FOR_GOOD = 1;
-    private static final byte VERSION_FOR_A_DAY = 2;
+    private static final byte VERSION_PERMANENT = 1;
+    private static final byte VERSION_SOFT = 2;
 
     /** Creates a command that deletes the topic permanently. */
     public DeleteTopic(long timestampMillis, String name) {
@@ -25,20 +25,20 @@ public record DeleteTopic(long timestampMillis, String name, long untilMillis) i
 
     @Override
     public ByteBuffer encode() {
-        byte[] nameBytes = Texts.encode(name);
+        byte[] nameBytes = CommandStringCodec.encode(name);
         ByteBuffer payload = untilMillis == 0
-                ? Fixed.begin(this, VERSION_FOR_GOOD, nameBytes.length)
-                : Fixed.begin(this, VERSION_FOR_A_DAY, 8 + nameBytes.length).putLong(untilMillis);
+                ? CommandCodec.begin(this, VERSION_PERMANENT, nameBytes.length)
+                : CommandCodec.begin(this, VERSION_SOFT, 8 + nameBytes.length).putLong(untilMillis);
         return payload.put(nameBytes).flip();
     }
 
     /** @throws IllegalArgumentException if the bytes are not a DELETE_TOPIC command of a known version */
     public static DeleteTopic decode(ByteBuffer payload) {
-        boolean forADay = payload.remaining() >= HEADER_BYTES && Command.versionOf(payload) == VERSION_FOR_A_DAY;
-        return Fixed.decode(
-                payload, Kind.DELETE_TOPIC, forADay ? VERSION_FOR_A_DAY : VERSION_FOR_GOOD, (timestampMillis, rest) -> {
-                    long untilMillis = forADay ? rest.getLong() : 0;
-                    return new DeleteTopic(timestampMillis, Texts.get(rest), untilMillis);
+        boolean soft = payload.remaining() >= HEADER_BYTES && Command.versionOf(payload) == VERSION_SOFT;
+        return CommandCodec.decode(
+                payload, Kind.DELETE_TOPIC, soft ? VERSION_SOFT : VERSION_PERMANENT, (timestampMillis, rest) -> {
+                    long untilMillis = soft ? rest.getLong() : 0;
+                    return new DeleteTopic(timestampMillis, CommandStringCodec.get(rest), untilMillis);
                 });
     }
 }

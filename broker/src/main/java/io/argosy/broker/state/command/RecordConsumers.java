@@ -34,11 +34,11 @@ public record RecordConsumers(long timestampMillis, List<Change> changes) implem
     @Override
     public ByteBuffer encode() {
         int changesBytes = changes.stream()
-                .mapToInt(change -> Texts.encode(change.owner).length + 16 + 8)
+                .mapToInt(change -> CommandStringCodec.encode(change.owner).length + 16 + 8)
                 .sum();
-        ByteBuffer payload = Fixed.begin(this, 2 + changesBytes).putShort((short) changes.size());
+        ByteBuffer payload = CommandCodec.begin(this, 2 + changesBytes).putShort((short) changes.size());
         for (Change change : changes) {
-            payload.put(Texts.encode(change.owner))
+            payload.put(CommandStringCodec.encode(change.owner))
                     .putLong(change.digest.getMostSignificantBits())
                     .putLong(change.digest.getLeastSignificantBits())
                     .putLong(change.value);
@@ -48,10 +48,11 @@ public record RecordConsumers(long timestampMillis, List<Change> changes) implem
 
     /** @throws IllegalArgumentException if the bytes are not a RECORD_CONSUMERS command of a known version */
     public static RecordConsumers decode(ByteBuffer payload) {
-        return Fixed.decode(payload, Kind.RECORD_CONSUMERS, (timestampMillis, rest) -> {
+        return CommandCodec.decode(payload, Kind.RECORD_CONSUMERS, (timestampMillis, rest) -> {
             List<Change> changes = new ArrayList<>();
             for (int left = rest.getShort(); left > 0; left--) {
-                changes.add(new Change(Texts.get(rest), new UUID(rest.getLong(), rest.getLong()), rest.getLong()));
+                changes.add(new Change(
+                        CommandStringCodec.get(rest), new UUID(rest.getLong(), rest.getLong()), rest.getLong()));
             }
             return new RecordConsumers(timestampMillis, changes);
         });

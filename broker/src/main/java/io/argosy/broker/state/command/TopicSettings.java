@@ -12,21 +12,21 @@ import java.util.OptionalInt;
  * encoding is a count (1 byte), then the id (1), length (2) and value of each setting.
  * <pre>
  * id  value
- *  1  policy when the log is full (1), {@link WhenFull}
+ *  1  policy when the log is full (1), {@link FullLogPolicy}
  *  2  retention in milliseconds (8)
  *  3  type (1), {@link TopicType}
  *  4  permission (1), {@link TopicPermission}
  *  5  queue count (4)
  *  6  number of queues that message groups are hashed over, if lower than the queue count (4)
- *  7  modification time of 1, 2 or 4 (8), {@link ChangeTime}; from feature level 9 on
+ *  7  modification time of 1, 2 or 4 (8), {@link SettingsTimestamp}; from feature level 9 on
  *  8  in rows only: restore deadline of a soft-deleted topic (8); from feature level 9 on
- *  9  end of the grace period (8) and the previous, longer retention (8), {@link OldRetention};
+ *  9  end of the grace period (8) and the previous, longer retention (8), {@link RetentionGracePeriod};
  *     from feature level 9 on
  * </pre>
  * An unknown id stops the replica, so no id is written before all replicas support it.
  */
 public record TopicSettings(
-        Optional<WhenFull> whenFull,
+        Optional<FullLogPolicy> whenFull,
         Optional<Duration> retention,
         Optional<TopicType> type,
         Optional<TopicPermission> permission,
@@ -34,7 +34,7 @@ public record TopicSettings(
         OptionalInt groupQueues,
         long changedMillis,
         long deletedUntilMillis,
-        OldRetention oldRetention) {
+        RetentionGracePeriod oldRetention) {
 
     private static final byte WHEN_FULL = 1;
     private static final byte RETENTION = 2;
@@ -50,23 +50,33 @@ public record TopicSettings(
     /** Orders settings by modification time. On a tie, the longer retention wins. */
     private static final Comparator<TopicSettings> NEWER = Comparator.comparingLong(TopicSettings::changedMillis)
             .thenComparing(settings -> settings.retention.orElse(Duration.ZERO))
-            .thenComparing(settings -> settings.keeping(OldRetention.NONE).encode(), Arrays::compare);
+            .thenComparing(
+                    settings -> settings.withGrace(RetentionGracePeriod.NONE).encode(), Arrays::compare);
 
     /** Creates settings that apply immediately, without a retention grace period. */
     public TopicSettings(
-            Optional<WhenFull> whenFull,
+            Optional<FullLogPolicy> whenFull,
             Optional<Duration> retention,
             Optional<TopicType> type,
             Optional<TopicPermission> permission,
             OptionalInt queueCount,
             OptionalInt groupQueues,
             long changedMillis) {
-        this(whenFull, retention, type, permission, queueCount, groupQueues, changedMillis, 0, OldRetention.NONE);
+        this(
+                whenFull,
+                retention,
+                type,
+                permission,
+                queueCount,
+                groupQueues,
+                changedMillis,
+                0,
+                RetentionGracePeriod.NONE);
     }
 
     /** Creates settings without a modification time. */
     public TopicSettings(
-            Optional<WhenFull> whenFull,
+            Optional<FullLogPolicy> whenFull,
             Optional<Duration> retention,
             Optional<TopicType> type,
             Optional<TopicPermission> permission,
@@ -76,7 +86,7 @@ public record TopicSettings(
     }
 
     /** Creates settings with only the values that feature level 2 supports. */
-    public TopicSettings(Optional<WhenFull> whenFull, Optional<Duration> retention) {
+    public TopicSettings(Optional<FullLogPolicy> whenFull, Optional<Duration> retention) {
         this(whenFull, retention, Optional.empty(), Optional.empty(), OptionalInt.empty(), OptionalInt.empty());
     }
 
@@ -88,7 +98,7 @@ public record TopicSettings(
                 && groupQueues.isEmpty()
                 && changedMillis == 0
                 && deletedUntilMillis == 0
-                && oldRetention.equals(OldRetention.NONE);
+                && oldRetention.equals(RetentionGracePeriod.NONE);
     }
 
     /** Returns these settings with another modification time. */
@@ -106,7 +116,7 @@ public record TopicSettings(
     }
 
     /** Returns these settings with a grace period during which the previous retention still applies. */
-    public TopicSettings keeping(OldRetention old) {
+    public TopicSettings withGrace(RetentionGracePeriod old) {
         return new TopicSettings(
                 whenFull, retention, type, permission, queueCount, groupQueues, changedMillis, deletedUntilMillis, old);
     }
@@ -138,7 +148,7 @@ public record TopicSettings(
         if (deletedUntilMillis != 0) {
             add(bytes, DELETED, 8).putLong(deletedUntilMillis);
         }
-        if (!oldRetention.equals(OldRetention.NONE)) {
+        if (!oldRetention.equals(RetentionGracePeriod.NONE)) {
             add(bytes, OLD_RETENTION, 16)
                     .putLong(oldRetention.untilMillis())
                     .putLong(oldRetention.retention().toMillis());
@@ -157,7 +167,7 @@ public record TopicSettings(
      * @throws IllegalArgumentException if a setting is unknown
      */
     public static TopicSettings decode(ByteBuffer source) {
-        Optional<WhenFull> whenFull = Optional.empty();
+        Optional<FullLogPolicy> whenFull = Optional.empty();
         Optional<Duration> retention = Optional.empty();
         Optional<TopicType> type = Optional.empty();
         Optional<TopicPermission> permission = Optional.empty();
@@ -165,12 +175,12 @@ public record TopicSettings(
         OptionalInt groupQueues = OptionalInt.empty();
         long changedMillis = 0;
         long deletedUntilMillis = 0;
-        OldRetention old = OldRetention.NONE;
+        RetentionGracePeriod old = RetentionGracePeriod.NONE;
         for (int left = source.get(); left > 0; left--) {
             byte id = source.get();
             int length = source.getShort();
             if (id == WHEN_FULL && length == 1) {
-                whenFull = Optional.of(WhenFull.ofCode(source.get()));
+                whenFull = Optional.of(FullLogPolicy.ofCode(source.get()));
             } else if (id == RETENTION && length == 8) {
                 retention = Optional.of(Duration.ofMillis(source.getLong()));
             } else if (id == TYPE && length == 1) {
@@ -186,7 +196,7 @@ public record TopicSettings(
             } else if (id == DELETED && length == 8) {
                 deletedUntilMillis = source.getLong();
             } else if (id == OLD_RETENTION && length == 16) {
-                old = new OldRetention(source.getLong(), Duration.ofMillis(source.getLong()));
+                old = new RetentionGracePeriod(source.getLong(), Duration.ofMillis(source.getLong()));
             } else {
                 throw new IllegalArgumentException("unknown setting " + id + " of a topic, " + length + " bytes");
             }

@@ -18,6 +18,6 @@ public enum TopicType {
     }
 
     static TopicType ofCode(byte code) {
-        return Codes.find(values(), each -> each.code, code, "type of a topic");
+        return EnumCodes.find(values(), each -> each.code, code, "type of a topic");
     }
 }

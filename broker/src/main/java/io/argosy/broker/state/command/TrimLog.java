@@ -18,12 +18,12 @@ public record TrimLog(long timestampMillis, long upToIndex) implements Command {
 
     @Override
     public ByteBuffer encode() {
-        return Fixed.begin(this, 8).putLong(upToIndex).flip();
+        return CommandCodec.begin(this, 8).putLong(upToIndex).flip();
     }
 
     /** @throws IllegalArgumentException if the bytes are not a TRIM_LOG command of a known version */
     public static TrimLog decode(ByteBuffer payload) {
-        return Fixed.decode(
+        return CommandCodec.decode(
                 payload, Kind.TRIM_LOG, (timestampMillis, rest) -> new TrimLog(timestampMillis, rest.getLong()));
     }
 }

@@ -56,13 +56,13 @@
  * upToIndex            10          8  last log index to trim; the trim stops before any pending message
  * </pre>
  *
- * RAISE_LEVEL ({@link io.argosy.broker.state.command.RaiseLevel}):
+ * RAISE_LEVEL ({@link io.argosy.broker.state.command.RaiseFeatureLevel}):
  *
  * <pre>
  * level                10          4
  * </pre>
  *
- * CREATE_TOPIC of version 3 ({@link io.argosy.broker.state.command.SpreadTopic}), from feature level 9 on:
+ * CREATE_TOPIC of version 3 ({@link io.argosy.broker.state.command.ExtendTopicToGroup}), from feature level 9 on:
  *
  * <pre>
  * name                 10      2 + n
@@ -86,7 +86,7 @@
  * empty at index       12          8  for stage 2; otherwise 0
  * </pre>
  *
- * RELEASE ({@link io.argosy.broker.state.command.Release}):
+ * RELEASE ({@link io.argosy.broker.state.command.ConditionalEnqueue}):
  *
  * <pre>
  * parts                10          2  1
@@ -100,7 +100,7 @@
  * messages                     4 + n  length, then a PUBLISH command; atomic sends ignore its topic and queue
  * </pre>
  *
- * REPLACE_SETTINGS ({@link io.argosy.broker.state.command.ReplaceSettings}):
+ * REPLACE_SETTINGS ({@link io.argosy.broker.state.command.ReplaceClusterSettings}):
  *
  * <pre>
  * changed              10          8  the version that the change is based on; -1 for a copy
@@ -111,7 +111,7 @@
  * content                      4 + n  argosy.v1.ClusterSettings
  * </pre>
  *
- * NOTE_CHANGE ({@link io.argosy.broker.state.command.NoteChange}):
+ * NOTE_CHANGE ({@link io.argosy.broker.state.command.RecordAuditEvent}):
  *
  * <pre>
  * about                10          8  the number of the audit event that has ended; 0: a new event
@@ -127,14 +127,14 @@
  * content                      4 + n  argosy.v1.ChangeNote
  * </pre>
  *
- * CONFIGURE_GROUP ({@link io.argosy.broker.state.command.ConfigureGroup}); version 2 is from another broker group:
+ * CONFIGURE_GROUP ({@link io.argosy.broker.state.command.ConfigureConsumerGroup}); version 2 is from another broker group:
  *
  * <pre>
  * name                 10      2 + n
- * settings                     1 + n  count, then the changed {@link io.argosy.broker.state.command.GroupSettings}
+ * settings                     1 + n  count, then the changed {@link io.argosy.broker.state.command.ConsumerGroupSettings}
  * </pre>
  *
- * HOLD ({@link io.argosy.broker.state.command.Hold}):
+ * HOLD ({@link io.argosy.broker.state.command.StorePending}):
  *
  * <pre>
  * count                10          2
@@ -144,14 +144,14 @@
  * messages                            a PUBLISH command
  * </pre>
  *
- * FORGET ({@link io.argosy.broker.state.command.Forget}):
+ * FORGET ({@link io.argosy.broker.state.command.ExpirePendingOutcomes}):
  *
  * <pre>
  * count                10          4
  * tickets              14  8 * count
  * </pre>
  *
- * KEEP ({@link io.argosy.broker.state.command.Keep}), from feature level 9 on:
+ * KEEP ({@link io.argosy.broker.state.command.CopyPendingToStore}), from feature level 9 on:
  *
  * <pre>
  * count                10          4
@@ -160,7 +160,7 @@
  * batches                             each: log index (8), length (4), the HOLD_COMPACT command of that entry
  * </pre>
  *
- * HOLD_COMPACT ({@link io.argosy.broker.state.command.HoldCompact}), from feature level 9 on:
+ * HOLD_COMPACT ({@link io.argosy.broker.state.command.StorePendingCompact}), from feature level 9 on:
  *
  * <pre>
  * user                 10      2 + n  the sender
@@ -168,21 +168,21 @@
  * messages                            a compact batch with delivery times
  * </pre>
  *
- * RELEASE_COMPACT ({@link io.argosy.broker.state.command.ReleaseCompact}), from feature level 9 on:
+ * RELEASE_COMPACT ({@link io.argosy.broker.state.command.EnqueuePendingCompact}), from feature level 9 on:
  *
  * <pre>
  * ticket               10          8  the ticket of the first message
  * messages             18             the compact batch of a HOLD_COMPACT
  * </pre>
  *
- * PUBLISH_MULTI ({@link io.argosy.broker.state.command.PublishMulti}), from feature level 14 on:
+ * PUBLISH_MULTI ({@link io.argosy.broker.state.command.PublishMultiQueue}), from feature level 14 on:
  *
  * <pre>
  * count                10          2
  * batches              12             each: messages (2), length (4), a compact batch of version 1
  * </pre>
  *
- * KEEP_FILTERS ({@link io.argosy.broker.state.command.KeepFilters}):
+ * KEEP_FILTERS ({@link io.argosy.broker.state.command.RetainFilters}):
  *
  * <pre>
  * group                10      2 + n

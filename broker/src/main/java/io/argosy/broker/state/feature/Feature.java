@@ -1,6 +1,6 @@
 package io.argosy.broker.state.feature;
 
-import io.argosy.broker.state.store.Layout;
+import io.argosy.broker.state.store.StateLayoutVersion;
 
 /** The features that a broker group can use once all of its replicas support the feature level that introduced them. */
 public enum Feature {
@@ -107,7 +107,7 @@ public enum Feature {
     public static final int LEVEL_FIRST = 1;
 
     /** The highest feature level that this broker version supports. */
-    public static final int LEVEL_KNOWN = Layout.KNOWN;
+    public static final int LEVEL_SUPPORTED = StateLayoutVersion.SUPPORTED;
 
     private final int level;
     private final String label;

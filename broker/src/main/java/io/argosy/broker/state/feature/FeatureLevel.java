@@ -1,12 +1,12 @@
 package io.argosy.broker.state.feature;
 
 import io.argosy.broker.state.command.Command;
-import io.argosy.broker.state.command.RaiseLevel;
+import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.store.CommandApplier;
-import io.argosy.broker.state.store.Layout;
+import io.argosy.broker.state.store.StateLayoutVersion;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.store.StateStore.Family;
-import io.argosy.raft.Entry;
+import io.argosy.raft.LogEntry;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.Set;
@@ -17,7 +17,7 @@ import java.util.Set;
  */
 public final class FeatureLevel implements CommandApplier {
 
-    private volatile int inForce;
+    private volatile int current;
     private int stored;
 
     /** Loads the persisted state from the store. */
@@ -27,31 +27,31 @@ public final class FeatureLevel implements CommandApplier {
 
     @Override
     public void reload(StateStore store) {
-        stored = store.get(Family.META, Layout.key())
+        stored = store.get(Family.META, StateLayoutVersion.key())
                 .map(value -> ByteBuffer.wrap(value).getInt())
                 .orElse(Feature.LEVEL_FIRST);
-        inForce = stored;
+        current = stored;
     }
 
-    public int inForce() {
-        return inForce;
+    public int current() {
+        return current;
     }
 
     /** Returns whether entries that use the feature may be proposed. Once true, the result never becomes false. */
     public boolean isOn(Feature feature) {
-        return inForce >= feature.level();
+        return current >= feature.level();
     }
 
     /**
      * Returns an error message that explains why the feature is unavailable and how to enable it; empty if it is
      * enabled.
      */
-    public Optional<String> lacks(Feature feature) {
+    public Optional<String> whyDisabled(Feature feature) {
         return isOn(feature)
                 ? Optional.empty()
                 : Optional.of(
                         "this needs feature level " + feature.level() + " (" + feature.label()
-                                + "), and the group is at level " + inForce
+                                + "), and the group is at level " + current
                                 + ": the level is raised automatically 10 minutes after the last replica is upgraded, or"
                                 + " immediately with 'argosy raft features --raise', which also lists the replicas that block it");
     }
@@ -66,23 +66,23 @@ public final class FeatureLevel implements CommandApplier {
      * into apply batches.
      */
     @Override
-    public Object sequence(Entry entry, ByteBuffer payload, long entryTimeMillis) {
-        int level = RaiseLevel.decode(payload).level();
-        if (level > Feature.LEVEL_KNOWN) {
+    public Object sequence(LogEntry entry, ByteBuffer payload, long entryTimeMillis) {
+        int level = RaiseFeatureLevel.decode(payload).level();
+        if (level > Feature.LEVEL_SUPPORTED) {
             throw new IllegalStateException("the broker group is at feature level " + level
-                    + ", but this version supports only level " + Feature.LEVEL_KNOWN + ": start a newer version");
+                    + ", but this version supports only level " + Feature.LEVEL_SUPPORTED + ": start a newer version");
         }
-        inForce = Math.max(inForce, level);
+        current = Math.max(current, level);
         return NO_RESULT;
     }
 
     @Override
     public void index(StateStore.Batch batch) {
-        if (inForce != stored) {
-            stored = inForce;
+        if (current != stored) {
+            stored = current;
             batch.put(
                     Family.META,
-                    Layout.key(),
+                    StateLayoutVersion.key(),
                     ByteBuffer.allocate(4).putInt(stored).array());
         }
     }

@@ -20,34 +20,34 @@ sealed interface SqlNode {
     /** The maximum length of a string that is parsed as a number, because parsing takes quadratic time. */
     int NUMBER_CHARACTERS_MAX = 400;
 
-    Object evaluate(Properties message);
+    Object evaluate(FilterProperties message);
 
     /** Returns whether this node is syntactically a boolean expression. */
-    default boolean isTruth() {
+    default boolean isBoolean() {
         return true;
     }
 
     record Constant(Object value) implements SqlNode {
         @Override
-        public Object evaluate(Properties message) {
+        public Object evaluate(FilterProperties message) {
             return value;
         }
 
         @Override
-        public boolean isTruth() {
+        public boolean isBoolean() {
             return value instanceof Boolean || value == Unknown.UNKNOWN;
         }
     }
 
     record Property(String name) implements SqlNode {
         @Override
-        public Object evaluate(Properties message) {
+        public Object evaluate(FilterProperties message) {
             Optional<String> value = message.get(name);
             return value.isPresent() ? value.get() : Unknown.UNKNOWN;
         }
 
         @Override
-        public boolean isTruth() {
+        public boolean isBoolean() {
             return false;
         }
     }
@@ -57,26 +57,26 @@ sealed interface SqlNode {
      */
     record Cast(Property property) implements SqlNode {
         @Override
-        public Object evaluate(Properties message) {
+        public Object evaluate(FilterProperties message) {
             return property.evaluate(message) == Unknown.UNKNOWN ? Unknown.UNKNOWN : (Object) false;
         }
     }
 
     record Negative(SqlNode operand) implements SqlNode {
         @Override
-        public Object evaluate(Properties message) {
+        public Object evaluate(FilterProperties message) {
             return operand.evaluate(message) instanceof BigDecimal number ? number.negate() : Unknown.UNKNOWN;
         }
 
         @Override
-        public boolean isTruth() {
+        public boolean isBoolean() {
             return false;
         }
     }
 
     record Not(SqlNode operand) implements SqlNode {
         @Override
-        public Object evaluate(Properties message) {
+        public Object evaluate(FilterProperties message) {
             Object value = operand.evaluate(message);
             return value instanceof Boolean truth ? (Object) !truth : Unknown.UNKNOWN;
         }
@@ -84,14 +84,14 @@ sealed interface SqlNode {
 
     record And(SqlNode left, SqlNode right) implements SqlNode {
         @Override
-        public Object evaluate(Properties message) {
+        public Object evaluate(FilterProperties message) {
             return combine(left, right, false, message);
         }
     }
 
     record Or(SqlNode left, SqlNode right) implements SqlNode {
         @Override
-        public Object evaluate(Properties message) {
+        public Object evaluate(FilterProperties message) {
             return combine(left, right, true, message);
         }
     }
@@ -101,7 +101,7 @@ sealed interface SqlNode {
      *
      * @param decisive the operand value that determines the result even if the other operand is unknown
      */
-    private static Object combine(SqlNode left, SqlNode right, boolean decisive, Properties message) {
+    private static Object combine(SqlNode left, SqlNode right, boolean decisive, FilterProperties message) {
         Object first = left.evaluate(message);
         if (first.equals(decisive)) {
             return decisive;
@@ -115,7 +115,7 @@ sealed interface SqlNode {
 
     record IsNull(SqlNode operand) implements SqlNode {
         @Override
-        public Object evaluate(Properties message) {
+        public Object evaluate(FilterProperties message) {
             return operand.evaluate(message) == Unknown.UNKNOWN;
         }
     }
@@ -123,7 +123,7 @@ sealed interface SqlNode {
     /** The equality operator. It is symmetric, unlike in Apache RocketMQ's broker. */
     record Equal(SqlNode left, SqlNode right) implements SqlNode {
         @Override
-        public Object evaluate(Properties message) {
+        public Object evaluate(FilterProperties message) {
             Object first = left.evaluate(message);
             Object second = right.evaluate(message);
             if (first == Unknown.UNKNOWN || second == Unknown.UNKNOWN) {
@@ -135,7 +135,7 @@ sealed interface SqlNode {
         }
     }
 
-    enum Order {
+    enum ComparisonOperator {
         LESS,
         LESS_OR_EQUAL,
         GREATER,
@@ -151,9 +151,9 @@ sealed interface SqlNode {
         }
     }
 
-    record Ordered(SqlNode left, Order order, SqlNode right) implements SqlNode {
+    record Comparison(SqlNode left, ComparisonOperator order, SqlNode right) implements SqlNode {
         @Override
-        public Object evaluate(Properties message) {
+        public Object evaluate(FilterProperties message) {
             Object first = left.evaluate(message);
             if (first == Unknown.UNKNOWN) {
                 return first;
@@ -172,13 +172,13 @@ sealed interface SqlNode {
 
     record In(Property property, Set<String> texts, boolean negated) implements SqlNode {
         @Override
-        public Object evaluate(Properties message) {
+        public Object evaluate(FilterProperties message) {
             Object value = property.evaluate(message);
             return value instanceof String text ? (Object) (texts.contains(text) != negated) : Unknown.UNKNOWN;
         }
     }
 
-    enum Part {
+    enum SubstringOperator {
         CONTAINS,
         STARTSWITH,
         ENDSWITH;
@@ -196,9 +196,9 @@ sealed interface SqlNode {
      * A CONTAINS, STARTSWITH or ENDSWITH test. It is never unknown: if the operand is not a string or the pattern is
      * empty, both the test and its negation are false.
      */
-    record PartOf(SqlNode left, Part part, String text, boolean negated) implements SqlNode {
+    record SubstringMatch(SqlNode left, SubstringOperator part, String text, boolean negated) implements SqlNode {
         @Override
-        public Object evaluate(Properties message) {
+        public Object evaluate(FilterProperties message) {
             return !text.isEmpty()
                     && left.evaluate(message) instanceof String whole
                     && part.holds(whole, text) != negated;
@@ -212,13 +212,13 @@ sealed interface SqlNode {
         }
         if (left instanceof Boolean || right instanceof Boolean) {
             // Booleans have no order, and are compared only for equality.
-            return Optional.of(asTruth(left).equals(asTruth(right)) ? 0 : 1);
+            return Optional.of(asBoolean(left).equals(asBoolean(right)) ? 0 : 1);
         }
         return compareNumbers(left, right);
     }
 
     /** Converts a string to a boolean. A number is returned unchanged, so it equals neither true nor false. */
-    private static Object asTruth(Object value) {
+    private static Object asBoolean(Object value) {
         return value instanceof String text ? Boolean.valueOf(text) : value;
     }
 

@@ -2,8 +2,8 @@ package io.argosy.broker.state.filter;
 
 import io.argosy.broker.state.filter.SqlLexer.Kind;
 import io.argosy.broker.state.filter.SqlLexer.Token;
-import io.argosy.broker.state.filter.SqlNode.Order;
-import io.argosy.broker.state.filter.SqlNode.Part;
+import io.argosy.broker.state.filter.SqlNode.ComparisonOperator;
+import io.argosy.broker.state.filter.SqlNode.SubstringOperator;
 import java.math.BigDecimal;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -98,13 +98,13 @@ final class SqlParser {
         while (true) {
             Token operator = current();
             if (accept(">")) {
-                left = ordered(left, Order.GREATER, unary());
+                left = ordered(left, ComparisonOperator.GREATER, unary());
             } else if (accept(">=")) {
-                left = ordered(left, Order.GREATER_OR_EQUAL, unary());
+                left = ordered(left, ComparisonOperator.GREATER_OR_EQUAL, unary());
             } else if (accept("<")) {
-                left = ordered(left, Order.LESS, unary());
+                left = ordered(left, ComparisonOperator.LESS, unary());
             } else if (accept("<=")) {
-                left = ordered(left, Order.LESS_OR_EQUAL, unary());
+                left = ordered(left, ComparisonOperator.LESS_OR_EQUAL, unary());
             } else {
                 boolean negated = operator.is("NOT");
                 String word = (negated ? tokens.get(at + 1) : operator).text();
@@ -115,19 +115,19 @@ final class SqlParser {
                 left = switch (word) {
                     case "BETWEEN" -> between(left, negated);
                     case "IN" -> in(left, negated);
-                    default -> node(new SqlNode.PartOf(left, Part.valueOf(word), text(), negated));
+                    default -> node(new SqlNode.SubstringMatch(left, SubstringOperator.valueOf(word), text(), negated));
                 };
             }
         }
     }
 
-    private SqlNode ordered(SqlNode left, Order order, SqlNode right) {
+    private SqlNode ordered(SqlNode left, ComparisonOperator order, SqlNode right) {
         for (SqlNode side : List.of(left, right)) {
-            if (side.isTruth() || (side instanceof SqlNode.Constant constant && constant.value() instanceof String)) {
+            if (side.isBoolean() || (side instanceof SqlNode.Constant constant && constant.value() instanceof String)) {
                 throw illegal("only numbers and properties can be compared with <, <=, > or >=");
             }
         }
-        return node(new SqlNode.Ordered(left, order, right));
+        return node(new SqlNode.Comparison(left, order, right));
     }
 
     private SqlNode between(SqlNode value, boolean negated) {
@@ -135,10 +135,12 @@ final class SqlParser {
         expect("AND");
         SqlNode high = unary();
         if (negated) {
-            return node(new SqlNode.Or(ordered(value, Order.LESS, low), ordered(value, Order.GREATER, high)));
+            return node(new SqlNode.Or(
+                    ordered(value, ComparisonOperator.LESS, low), ordered(value, ComparisonOperator.GREATER, high)));
         }
         SqlNode range = node(new SqlNode.And(
-                ordered(value, Order.GREATER_OR_EQUAL, low), ordered(value, Order.LESS_OR_EQUAL, high)));
+                ordered(value, ComparisonOperator.GREATER_OR_EQUAL, low),
+                ordered(value, ComparisonOperator.LESS_OR_EQUAL, high)));
         if (low instanceof SqlNode.Constant first
                 && high instanceof SqlNode.Constant second
                 && first.value() instanceof BigDecimal from
@@ -227,7 +229,7 @@ final class SqlParser {
         if (node instanceof SqlNode.Property property) {
             return new SqlNode.Cast(property);
         }
-        if (!node.isTruth()) {
+        if (!node.isBoolean()) {
             throw illegal("expected a condition, found a value");
         }
         return node;

@@ -58,7 +58,7 @@ public record ConsumeCommand(long timestampMillis, List<String> groups, List<Que
     }
 
     /** One progress change of one consumer group in one queue. */
-    public record QueueChange(QueueRef queue, ProgressChange change) {}
+    public record QueueChange(GroupQueueKey queue, ProgressChange change) {}
 
     @Override
     public Kind kind() {
@@ -130,9 +130,9 @@ public record ConsumeCommand(long timestampMillis, List<String> groups, List<Que
 
         private void writeChanges(List<QueueChange> changes) throws IOException {
             out.writeUInt32NoTag(changes.size());
-            Optional<QueueRef> selected = Optional.empty();
+            Optional<GroupQueueKey> selected = Optional.empty();
             for (QueueChange change : changes) {
-                QueueRef queue = change.queue();
+                GroupQueueKey queue = change.queue();
                 if (selected.isEmpty() || !selected.get().equals(queue)) {
                     out.write((byte) SELECT);
                     out.writeUInt32NoTag(indexOf(queue.group(), groups));
@@ -172,7 +172,7 @@ public record ConsumeCommand(long timestampMillis, List<String> groups, List<Que
             } else if (change instanceof ProgressChange.PullCommitted committed) {
                 out.write((byte) PULL_COMMITTED);
                 out.writeUInt64NoTag(committed.offset());
-            } else if (change instanceof ProgressChange.Sought sought) {
+            } else if (change instanceof ProgressChange.OffsetReset sought) {
                 out.write((byte) SOUGHT);
                 out.writeUInt64NoTag(sought.base());
                 out.writeFixed64NoTag(sought.handlesFrom());
@@ -197,11 +197,11 @@ public record ConsumeCommand(long timestampMillis, List<String> groups, List<Que
             List<String> texts = readNames();
             int count = in.readUInt32();
             List<QueueChange> changes = new ArrayList<>(Math.min(count, 1 << 16));
-            QueueRef queue = new QueueRef("", 0, 0);
+            GroupQueueKey queue = new GroupQueueKey("", 0, 0);
             while (changes.size() < count) {
                 int type = in.readRawByte();
                 if (type == SELECT) {
-                    queue = new QueueRef(named(groups), in.readUInt32(), in.readUInt32());
+                    queue = new GroupQueueKey(named(groups), in.readUInt32(), in.readUInt32());
                 } else {
                     changes.add(new QueueChange(queue, change(type, texts)));
                 }
@@ -234,7 +234,7 @@ public record ConsumeCommand(long timestampMillis, List<String> groups, List<Que
                 case ACKED -> new ProgressChange.Acked(in.readUInt64(), in.readUInt32());
                 case ADVANCED -> new ProgressChange.Advanced(in.readUInt64());
                 case PULL_COMMITTED -> new ProgressChange.PullCommitted(in.readUInt64());
-                case SOUGHT -> new ProgressChange.Sought(in.readUInt64(), in.readFixed64());
+                case SOUGHT -> new ProgressChange.OffsetReset(in.readUInt64(), in.readFixed64());
                 case SKIPPED -> new ProgressChange.Skipped(in.readUInt64());
                 default -> throw new IllegalArgumentException("unknown change of progress " + type);
             };

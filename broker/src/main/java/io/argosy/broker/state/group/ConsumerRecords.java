@@ -8,7 +8,7 @@ import io.argosy.broker.state.store.CommandApplier;
 import io.argosy.broker.state.store.PendingWrites;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.store.StateStore.Family;
-import io.argosy.raft.Entry;
+import io.argosy.raft.LogEntry;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -87,7 +87,7 @@ public final class ConsumerRecords implements CommandApplier {
     }
 
     @Override
-    public synchronized Object sequence(Entry entry, ByteBuffer payload, long entryTimeMillis) {
+    public synchronized Object sequence(LogEntry entry, ByteBuffer payload, long entryTimeMillis) {
         long order = entry.index() * RecordConsumers.CHANGES_MAX;
         for (RecordConsumers.Change change : RecordConsumers.decode(payload).changes()) {
             delete(change.digest());

@@ -57,12 +57,12 @@ public record Lease(
      *
      * @param counts whether the delivery counts as an attempt
      */
-    public Lease over(boolean counts, long millis) {
+    public Lease released(boolean counts, long millis) {
         return new Lease(counts ? attempt : attempt - 1, millis, nonce, "", 0, Kind.TIMED, failure);
     }
 
     /** Returns whether the message has reached any consumer. */
-    public boolean wasHeard() {
+    public boolean wasDelivered() {
         return attempt > 0 || nonce != 0;
     }
 
@@ -88,10 +88,10 @@ public record Lease(
      * message. A stale lease accepts no receipt handle. It only blocks the message group until the consumer uses its
      * handle, disconnects or times out.
      *
-     * @param comesAgain whether the message is redelivered afterwards; otherwise it is skipped
+     * @param redeliver whether the message is redelivered afterwards; otherwise it is skipped
      */
-    public Lease stale(boolean comesAgain) {
-        return new Lease(comesAgain ? 1 : 0, visibleAtMillis, -handleNonce(), clientId, attemptKey, kind, "");
+    public Lease stale(boolean redeliver) {
+        return new Lease(redeliver ? 1 : 0, visibleAtMillis, -handleNonce(), clientId, attemptKey, kind, "");
     }
 
     public boolean isStale() {
@@ -109,7 +109,7 @@ public record Lease(
     }
 
     /** Returns whether a consumer holds the message and the lease has not expired. */
-    public boolean isInWork(long nowMillis) {
+    public boolean isInFlight(long nowMillis) {
         return !clientId.isEmpty() && visibleAtMillis > nowMillis;
     }
 

@@ -11,7 +11,7 @@ public sealed interface ProgressChange {
     void applyTo(QueueProgress progress);
 
     /** Merges this change with the next one, if they are alike and their offset ranges are adjacent. */
-    default Optional<ProgressChange> with(ProgressChange next) {
+    default Optional<ProgressChange> merge(ProgressChange next) {
         if (this instanceof Acked acked && next instanceof Acked more && acked.first + acked.count == more.first) {
             return Optional.of(new Acked(acked.first, acked.count + more.count));
         }
@@ -64,7 +64,7 @@ public sealed interface ProgressChange {
      *
      * @param handlesFrom the lowest receipt handle nonce that is valid after the reset
      */
-    record Sought(long base, long handlesFrom) implements ProgressChange {
+    record OffsetReset(long base, long handlesFrom) implements ProgressChange {
         @Override
         public void applyTo(QueueProgress progress) {
             progress.seek(base, handlesFrom);

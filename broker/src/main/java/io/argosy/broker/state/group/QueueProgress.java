@@ -101,7 +101,7 @@ public final class QueueProgress {
      * Returns the offset at which a pull consumer resumes, considering both acknowledgements and committed offsets;
      * empty if the group has never read this queue.
      */
-    public OptionalLong reached() {
+    public OptionalLong resumeOffset() {
         return opened || pullOffset != UNOPENED
                 ? OptionalLong.of(Math.max(firstUnread(), pullOffset))
                 : OptionalLong.empty();
@@ -128,7 +128,7 @@ public final class QueueProgress {
     }
 
     /** Returns whether any message at or above the offset was delivered, acknowledged or committed. */
-    boolean knowsAnyFrom(long first) {
+    boolean hasProgressFrom(long first) {
         return firstUnread() > first
                 || acked.count(first, Long.MAX_VALUE) > 0
                 || !leases.tailMap(first, true).isEmpty();

@@ -1,6 +1,6 @@
 package io.argosy.broker.state.group;
 
-import io.argosy.broker.state.group.GroupViews.QueueView;
+import io.argosy.broker.state.group.ConsumerGroupViews.QueueView;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;

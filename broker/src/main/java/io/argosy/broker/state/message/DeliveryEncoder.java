@@ -61,9 +61,9 @@ public final class DeliveryEncoder {
     /**
      * Encodes a stored message for delivery, as a serialized apache.rocketmq.v2.Message.
      *
-     * @param stored one message, from position to limit, that {@link MessageScan} validated when it was sent
+     * @param stored one message, from position to limit, that {@link MessageScanner} validated when it was sent
      */
-    public ByteString message(ByteBuffer stored, DeliveryFacts facts) {
+    public ByteString message(ByteBuffer stored, DeliveryMetadata facts) {
         return encode(stored, facts, false);
     }
 
@@ -71,12 +71,12 @@ public final class DeliveryEncoder {
      * Encodes a message as {@link #message} does, and wraps it as field 2 of a ReceiveMessageResponse or
      * PullMessageResponse.
      */
-    public ByteString response(ByteBuffer stored, DeliveryFacts facts) {
+    public ByteString response(ByteBuffer stored, DeliveryMetadata facts) {
         return encode(stored, facts, true);
     }
 
-    private ByteString encode(ByteBuffer stored, DeliveryFacts facts, boolean wrapped) {
-        MessageScan scan = new MessageScan();
+    private ByteString encode(ByteBuffer stored, DeliveryMetadata facts, boolean wrapped) {
+        MessageScanner scan = new MessageScanner();
         if (!scan.scan(stored)) {
             throw new IllegalStateException("stored message is corrupt: " + scan.problem());
         }
@@ -87,7 +87,7 @@ public final class DeliveryEncoder {
         }
     }
 
-    private ByteString splice(ByteBuffer stored, MessageScan scan, DeliveryFacts facts, boolean wrapped)
+    private ByteString splice(ByteBuffer stored, MessageScanner scan, DeliveryMetadata facts, boolean wrapped)
             throws IOException {
         byte[] addition = new byte
                 [FIXED_BYTES_MAX
@@ -97,7 +97,7 @@ public final class DeliveryEncoder {
         write(added, stored, scan, facts);
         int additionBytes = added.getTotalBytesWritten();
 
-        boolean hasSystem = scan.systemPosition() != MessageScan.ABSENT;
+        boolean hasSystem = scan.systemPosition() != MessageScanner.ABSENT;
         int headEnd = hasSystem ? scan.systemFieldPosition() : stored.limit();
         int oldSystemBytes = hasSystem ? scan.systemEnd() - scan.systemPosition() : 0;
         int systemBytes = oldSystemBytes + additionBytes;
@@ -128,7 +128,7 @@ public final class DeliveryEncoder {
         return UnsafeByteOperations.unsafeWrap(result);
     }
 
-    private void write(CodedOutputStream out, ByteBuffer stored, MessageScan scan, DeliveryFacts facts)
+    private void write(CodedOutputStream out, ByteBuffer stored, MessageScanner scan, DeliveryMetadata facts)
             throws IOException {
         ProtoFields.begin(out, BODY_DIGEST, 2 + 2 + 32);
         out.writeEnum(1, DIGEST_MD5);
@@ -136,7 +136,7 @@ public final class DeliveryEncoder {
         if (scan.bodyEncoding() == 0) {
             out.writeEnum(BODY_ENCODING, ENCODING_IDENTITY);
         }
-        if (scan.messageType() == MessageScan.TYPE_UNSPECIFIED) {
+        if (scan.messageType() == MessageScanner.TYPE_UNSPECIFIED) {
             out.writeEnum(MESSAGE_TYPE, scan.derivedType());
         }
         if (!scan.hasBornTimestamp()) {
@@ -156,7 +156,7 @@ public final class DeliveryEncoder {
         out.writeInt32(DELIVERY_ATTEMPT, facts.deliveryAttempt());
     }
 
-    private byte[] md5Hex(ByteBuffer stored, MessageScan scan) {
+    private byte[] md5Hex(ByteBuffer stored, MessageScanner scan) {
         MessageDigest digest = md5.get();
         digest.reset();
         if (scan.bodyLength() > 0) {

@@ -18,7 +18,7 @@ final class ProtoFields {
 
     /** Writes the tag and length of a field. The caller writes the content. */
     static void begin(CodedOutputStream out, int number, int contentBytes) throws IOException {
-        out.writeTag(number, Walk.LENGTH);
+        out.writeTag(number, ProtobufFieldCursor.LENGTH);
         out.writeUInt32NoTag(contentBytes);
     }
 

@@ -1,10 +1,10 @@
 /**
  * Pending messages: delayed messages and transactional half messages, which are stored but not yet in a queue. A
  * <i>ticket</i> identifies each: the log index of the entry that stored it, followed by its ordinal in that entry (2
- * bytes). {@link io.argosy.broker.state.pending.WaitingMessages} holds the state, which the applier thread writes and
- * any thread may read. {@link io.argosy.broker.state.pending.WaitingBodies} reads message bytes from the log.
+ * bytes). {@link io.argosy.broker.state.pending.PendingMessageTable} holds the state, which the applier thread writes and
+ * any thread may read. {@link io.argosy.broker.state.pending.PendingMessageReader} reads message bytes from the log.
  *
- * <p>The states ({@link io.argosy.broker.state.pending.WaitingMessage.State}) and the commands that change them:
+ * <p>The states ({@link io.argosy.broker.state.pending.PendingMessage.State}) and the commands that change them:
  * <pre>
  * from       to         command                   trigger
  * (none)     WAITS      HOLD, HOLD_COMPACT        a producer sends a delayed message
@@ -36,7 +36,7 @@
  * 5, log index (8)                  the row of an entry
  * 6, log index (8)                  empty; marks an entry that holds a pending message
  * </pre>
- * The row of a message ({@link io.argosy.broker.state.pending.WaitingMessage}):
+ * The row of a message ({@link io.argosy.broker.state.pending.PendingMessage}):
  * <pre>
  * field       offset  sizeBytes  meaning
  * version          0          1  1, or 2 with a user
@@ -48,7 +48,7 @@
  * user            22      2 + n  version 2 only
  * message                        empty in an outcome record
  * </pre>
- * The row of an entry ({@link io.argosy.broker.state.pending.HeldEntry}):
+ * The row of an entry ({@link io.argosy.broker.state.pending.PendingEntryRow}):
  * <pre>
  * version          0          1  1
  * halves           1          1  1: half messages, 0: delayed messages

@@ -1,8 +1,8 @@
 package io.argosy.broker.state.queue;
 
+import io.argosy.broker.state.command.ConditionalEnqueue.QueueTarget;
 import io.argosy.broker.state.command.PublishBatch;
-import io.argosy.broker.state.command.Release.Place;
-import io.argosy.broker.state.message.SystemFields;
+import io.argosy.broker.state.message.SystemPropertyReader;
 import io.argosy.wire.batch.BytesHash;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -41,11 +41,11 @@ final class MessageIdHashes {
     }
 
     /** Returns one iterator for each target queue of an atomic send. */
-    static List<MessageIdHashes> of(PublishBatch batch, List<Place> places) {
+    static List<MessageIdHashes> of(PublishBatch batch, List<QueueTarget> places) {
         List<MessageIdHashes> all = new ArrayList<>(places.size());
         int first = 0;
         int position = batch.messagesPosition();
-        for (Place place : places) {
+        for (QueueTarget place : places) {
             all.add(new MessageIdHashes(batch, place.topicId(), first, place.count(), position));
             for (int left = place.count(); left > 0; left--) {
                 position += batch.messageLength(first++);
@@ -60,10 +60,10 @@ final class MessageIdHashes {
 
     void next() {
         int length = batch.messageLength(ordinal++);
-        long id = SystemFields.messageIdOf(bytes, position, length);
+        long id = SystemPropertyReader.messageIdOf(bytes, position, length);
         position += length;
         int idPosition = (int) (id >> 32);
-        int idLength = id == SystemFields.ABSENT ? 0 : (int) id;
+        int idLength = id == SystemPropertyReader.ABSENT ? 0 : (int) id;
         high = BytesHash.hash(bytes, Math.max(idPosition, 0), idLength, highSeed);
         low = BytesHash.hash(bytes, Math.max(idPosition, 0), idLength, lowSeed);
     }

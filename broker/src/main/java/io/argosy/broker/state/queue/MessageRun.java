@@ -5,7 +5,7 @@ import java.nio.ByteBuffer;
 /**
  * A range of messages that are consecutive both in a queue and in one log entry. Immutable.
  *
- * <p>It is stored big endian in an {@link IndexRow}, whose key is topic id (4), queue id (4) and base offset (8):
+ * <p>It is stored big endian in an {@link QueueIndexRow}, whose key is topic id (4), queue id (4) and base offset (8):
  * <pre>
  * field         offset  sizeBytes  meaning
  * version            0          1  1; 2 if a message has a message group; 3 if the entry is a PUBLISH_MULTI

@@ -1,20 +1,20 @@
 package io.argosy.broker.state.queue;
 
 import io.argosy.broker.state.command.Command;
-import io.argosy.broker.state.command.Hold;
+import io.argosy.broker.state.command.ConditionalEnqueue.QueueTarget;
 import io.argosy.broker.state.command.PublishBatch;
-import io.argosy.broker.state.command.Release.Place;
+import io.argosy.broker.state.command.StorePending;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.feature.FeatureLevel;
-import io.argosy.broker.state.pending.HeldBatch;
-import io.argosy.broker.state.pending.WaitingMessage;
-import io.argosy.broker.state.pending.WaitingMessages;
+import io.argosy.broker.state.pending.PendingMessage;
+import io.argosy.broker.state.pending.PendingMessageBatch;
+import io.argosy.broker.state.pending.PendingMessageTable;
 import io.argosy.broker.state.store.CommandApplier;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.store.StateStore.Family;
 import io.argosy.broker.state.topic.TopicTable;
 import io.argosy.broker.state.topic.TopicView;
-import io.argosy.raft.Entry;
+import io.argosy.raft.LogEntry;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
@@ -56,9 +56,9 @@ public final class PublishApplier implements CommandApplier {
 
     private final TopicTable topics;
     private final QueueIndex queues;
-    private final WaitingMessages waiting;
+    private final PendingMessageTable waiting;
     private final FeatureLevel features;
-    private RecentIds recent;
+    private DeduplicationWindow recent;
 
     // The value that the current apply batch adds to the store. The class comment specifies its layout.
     private ByteBuffer ids = ByteBuffer.allocate(4096);
@@ -66,20 +66,20 @@ public final class PublishApplier implements CommandApplier {
 
     // The number of entries with ids since startup. The marks, about one per second, map these entries to store keys.
     private long entriesSeen;
-    private final ArrayDeque<Mark> marks = new ArrayDeque<>();
+    private final ArrayDeque<KeyRangeMark> marks = new ArrayDeque<>();
 
     private boolean[] duplicate = new boolean[16];
     private long[] offsets = new long[16];
 
-    private final StoredTotals stored = new StoredTotals();
+    private final StoredMessageCounters stored = new StoredMessageCounters();
 
-    private static final class Mark {
+    private static final class KeyRangeMark {
         final long firstKey;
         final long sinceMillis;
         long lastKey;
         long entriesEnd;
 
-        Mark(long firstKey, long sinceMillis) {
+        KeyRangeMark(long firstKey, long sinceMillis) {
             this.firstKey = firstKey;
             this.sinceMillis = sinceMillis;
             this.lastKey = firstKey;
@@ -88,17 +88,21 @@ public final class PublishApplier implements CommandApplier {
 
     /** Loads the persisted state from the store. */
     public PublishApplier(
-            StateStore store, TopicTable topics, QueueIndex queues, WaitingMessages waiting, FeatureLevel features) {
-        this(store, topics, queues, waiting, features, new RecentIds(WINDOW_MILLIS, IDS_MAX));
+            StateStore store,
+            TopicTable topics,
+            QueueIndex queues,
+            PendingMessageTable waiting,
+            FeatureLevel features) {
+        this(store, topics, queues, waiting, features, new DeduplicationWindow(WINDOW_MILLIS, IDS_MAX));
     }
 
     PublishApplier(
             StateStore store,
             TopicTable topics,
             QueueIndex queues,
-            WaitingMessages waiting,
+            PendingMessageTable waiting,
             FeatureLevel features,
-            RecentIds recent) {
+            DeduplicationWindow recent) {
         this.features = features;
         this.waiting = waiting;
         this.topics = topics;
@@ -146,7 +150,7 @@ public final class PublishApplier implements CommandApplier {
     }
 
     /** Returns the counters of stored messages, which any thread may read. */
-    public StoredTotals stored() {
+    public StoredMessageCounters stored() {
         return stored;
     }
 
@@ -156,9 +160,10 @@ public final class PublishApplier implements CommandApplier {
     }
 
     @Override
-    public Object sequence(Entry entry, ByteBuffer payload, long entryTimeMillis) {
-        Optional<Hold> hold =
-                Command.kindOf(payload) == Command.Kind.HOLD ? Optional.of(Hold.decode(payload)) : Optional.empty();
+    public Object sequence(LogEntry entry, ByteBuffer payload, long entryTimeMillis) {
+        Optional<StorePending> hold = Command.kindOf(payload) == Command.Kind.HOLD
+                ? Optional.of(StorePending.decode(payload))
+                : Optional.empty();
         PublishBatch batch = hold.isPresent() ? hold.get().messages() : PublishBatch.of(payload);
         Optional<TopicView> topic = topics.topic(batch.topicId());
         if (topic.isEmpty() || !topic.get().hasQueue(batch.queueId())) {
@@ -188,11 +193,11 @@ public final class PublishApplier implements CommandApplier {
     }
 
     /** Deduplicates and stores pending messages. The outcome contains their tickets instead of offsets. */
-    private PublishOutcome hold(Hold hold, long logIndex, long entryTimeMillis) {
+    private PublishOutcome hold(StorePending hold, long logIndex, long entryTimeMillis) {
         PublishBatch batch = hold.messages();
-        long base = WaitingMessage.ticket(logIndex, 0);
+        long base = PendingMessage.ticket(logIndex, 0);
         int duplicates = findDuplicates(logIndex, batch, WAITING, base, entryTimeMillis);
-        HeldBatch held = HeldBatch.of(hold);
+        PendingMessageBatch held = PendingMessageBatch.of(hold);
         if (duplicates == 0) {
             waiting.hold(logIndex, held, entryTimeMillis);
             return new PublishOutcome.Stored(base);
@@ -253,17 +258,17 @@ public final class PublishApplier implements CommandApplier {
     }
 
     /** The queue and offset of a message within its topic. */
-    public record Slot(int queueId, long offset) {}
+    public record MessageLocation(int queueId, long offset) {}
 
     /** Returns the locations of those messages of an atomic send that were already stored. */
-    public List<Slot> findStored(PublishBatch batch, List<Place> places, long entryTimeMillis) {
+    public List<MessageLocation> findStored(PublishBatch batch, List<QueueTarget> places, long entryTimeMillis) {
         recent.expire(entryTimeMillis);
-        List<Slot> found = new ArrayList<>();
+        List<MessageLocation> found = new ArrayList<>();
         for (MessageIdHashes hashes : MessageIdHashes.of(batch, places)) {
             for (int left = hashes.count(); left > 0; left--) {
                 hashes.next();
                 if (recent.find(hashes.high(), hashes.low())) {
-                    found.add(new Slot(recent.foundQueueId(), recent.foundOffset()));
+                    found.add(new MessageLocation(recent.foundQueueId(), recent.foundOffset()));
                 }
             }
         }
@@ -274,15 +279,16 @@ public final class PublishApplier implements CommandApplier {
      * Stores the messages of an atomic send. All target queues must exist, and {@link #findStored} must have found no
      * duplicates.
      */
-    public List<Slot> storeTogether(PublishBatch batch, List<Place> places, long logIndex, long entryTimeMillis) {
-        List<Slot> slots = new ArrayList<>(batch.count());
+    public List<MessageLocation> storeAtomic(
+            PublishBatch batch, List<QueueTarget> places, long logIndex, long entryTimeMillis) {
+        List<MessageLocation> slots = new ArrayList<>(batch.count());
         List<MessageIdHashes> hashes = MessageIdHashes.of(batch, places);
         boolean fifo = places.stream()
                 .anyMatch(place -> topics.topic(place.topicId()).orElseThrow().isFifo());
         TagHashes groups = fifo ? TagHashes.ofGroups(batch) : TagHashes.NONE;
         int first = 0;
         for (int i = 0; i < places.size(); i++) {
-            Place place = places.get(i);
+            QueueTarget place = places.get(i);
             TopicView topic = topics.topic(place.topicId()).orElseThrow();
             long base = queues.append(
                     topic,
@@ -295,7 +301,7 @@ public final class PublishApplier implements CommandApplier {
                     topic.isFifo() ? groups : TagHashes.NONE);
             findDuplicates(logIndex, hashes.get(i), place.queueId(), base, entryTimeMillis);
             for (int k = 0; k < place.count(); k++) {
-                slots.add(new Slot(place.queueId(), base + k));
+                slots.add(new MessageLocation(place.queueId(), base + k));
             }
             first += place.count();
         }
@@ -331,9 +337,9 @@ public final class PublishApplier implements CommandApplier {
 
     private void mark(long key, long timeMillis) {
         entriesSeen++;
-        Mark last = marks.peekLast();
+        KeyRangeMark last = marks.peekLast();
         if (last == null || (last.sinceMillis + MARK_MILLIS <= timeMillis && last.lastKey != key)) {
-            last = new Mark(key, timeMillis);
+            last = new KeyRangeMark(key, timeMillis);
             marks.add(last);
         }
         last.lastKey = key;
@@ -363,13 +369,13 @@ public final class PublishApplier implements CommandApplier {
                 ids = ByteBuffer.allocate(IDS_BYTES_KEPT);
             }
         }
-        removeForgotten(batch);
+        deleteExpired(batch);
     }
 
-    private void removeForgotten(StateStore.Batch batch) {
+    private void deleteExpired(StateStore.Batch batch) {
         long from = -1;
         long to = -1;
-        while (marks.size() > 1 && marks.getFirst().entriesEnd <= recent.forgottenEntries()) {
+        while (marks.size() > 1 && marks.getFirst().entriesEnd <= recent.evictedEntries()) {
             long first = marks.removeFirst().firstKey;
             from = from < 0 ? first : from;
             to = marks.getFirst().firstKey;

@@ -35,7 +35,7 @@ public sealed interface PublishOutcome {
      * The compact batch is older than one that its producer already stored, so the producer no longer awaits a
      * response.
      */
-    record Overtaken() implements PublishOutcome {
+    record Superseded() implements PublishOutcome {
         @Override
         public long offset(int ordinal) {
             return -1;
@@ -43,7 +43,7 @@ public sealed interface PublishOutcome {
     }
 
     /** Nothing is stored: a compact batch has message groups that do not belong to its queue. */
-    record Misplaced() implements PublishOutcome {}
+    record WrongQueue() implements PublishOutcome {}
 
     /** Nothing is stored: the topic was deleted before this entry, or has no such queue. */
     record NoSuchQueue() implements PublishOutcome {}

@@ -8,7 +8,7 @@ import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.store.StateStore.Family;
 import io.argosy.broker.state.topic.TopicTable;
 import io.argosy.broker.state.topic.TopicView;
-import io.argosy.raft.Entry;
+import io.argosy.raft.LogEntry;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -25,8 +25,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Maps queue offsets to log entries, like RocketMQ's ConsumeQueue. There is one {@link IndexRow} per
- * {@link MessageRun}, except that an {@link IndexBuffer} collects several runs of multi-queue entries into one row. An
+ * Maps queue offsets to log entries, like RocketMQ's ConsumeQueue. There is one {@link QueueIndexRow} per
+ * {@link MessageRun}, except that an {@link QueueIndexWriteBuffer} collects several runs of multi-queue entries into one row. An
  * unused queue costs nothing, and a used one caches three numbers, loaded lazily after a restart. The applier thread
  * writes; any thread may read.
  *
@@ -34,19 +34,19 @@ import org.jspecify.annotations.Nullable;
  * A queue's minimum offset is derived from it on demand. Later apply batches delete the keys of trimmed messages
  * incrementally, but keep each queue's last key, which determines its next offset.
  */
-public final class QueueIndex implements CommandApplier, QueueEnds {
+public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
 
     private static final byte[] TRIM_KEY = "trim".getBytes(StandardCharsets.US_ASCII);
     private static final long UNKNOWN = -1;
 
     private final StateStore store;
     private final TopicTable topics;
-    private final List<QueueListener> listeners = new CopyOnWriteArrayList<>();
+    private final List<QueueAppendListener> listeners = new CopyOnWriteArrayList<>();
 
-    private volatile @Nullable Slots[] byTopicId = new @Nullable Slots[16];
+    private volatile @Nullable TopicOffsets[] byTopicId = new @Nullable TopicOffsets[16];
     private volatile TrimPoint trim;
-    private final IndexBuffer.Limits bufferLimits;
-    private volatile IndexBuffer buffer;
+    private final QueueIndexWriteBuffer.Limits bufferLimits;
+    private volatile QueueIndexWriteBuffer buffer;
     private final LongAdder appended = new LongAdder();
 
     // Applier thread only.
@@ -59,7 +59,7 @@ public final class QueueIndex implements CommandApplier, QueueEnds {
 
     private int[] touched = new int[16];
     private int touchedCount;
-    private final IndexSweep sweep = new IndexSweep(this::isTrimmed);
+    private final QueueIndexCleaner sweep = new QueueIndexCleaner(this::isTrimmed);
 
     /**
      * The extent of a trim: messages up to the log index are deleted, as are messages that exceeded their topic's
@@ -69,10 +69,10 @@ public final class QueueIndex implements CommandApplier, QueueEnds {
 
     /** Loads the persisted state from the store. */
     public QueueIndex(StateStore store, TopicTable topics) {
-        this(store, topics, IndexBuffer.Limits.DEFAULT);
+        this(store, topics, QueueIndexWriteBuffer.Limits.DEFAULT);
     }
 
-    QueueIndex(StateStore store, TopicTable topics, IndexBuffer.Limits bufferLimits) {
+    QueueIndex(StateStore store, TopicTable topics, QueueIndexWriteBuffer.Limits bufferLimits) {
         this.store = store;
         this.topics = topics;
         this.bufferLimits = bufferLimits;
@@ -83,9 +83,10 @@ public final class QueueIndex implements CommandApplier, QueueEnds {
         topics.onGrow(this::topicGrows);
     }
 
-    private static IndexBuffer storedBuffer(
-            StateStore store, TopicTable topics, IndexBuffer.Limits limits, PendingWrites writes) {
-        return new IndexBuffer(store, topicId -> topics.stored(topicId).isPresent(), limits, writes);
+    private static QueueIndexWriteBuffer storedBuffer(
+            StateStore store, TopicTable topics, QueueIndexWriteBuffer.Limits limits, PendingWrites writes) {
+        return new QueueIndexWriteBuffer(
+                store, topicId -> topics.stored(topicId).isPresent(), limits, writes);
     }
 
     private static TrimPoint storedTrim(StateStore store, long generation) {
@@ -96,7 +97,7 @@ public final class QueueIndex implements CommandApplier, QueueEnds {
     }
 
     /** Registers a listener for new messages. Call it before the first entry is applied. */
-    public void onAdvance(QueueListener listener) {
+    public void onAdvance(QueueAppendListener listener) {
         listeners.add(listener);
     }
 
@@ -118,7 +119,7 @@ public final class QueueIndex implements CommandApplier, QueueEnds {
 
     @Override
     public long minOffset(int topicId, int queueId) {
-        Slots slots = slots(topicId, queueId);
+        TopicOffsets slots = offsets(topicId, queueId);
         TrimPoint point = trim;
         if (slots == null || point.generation == 0) {
             return 0;
@@ -143,7 +144,7 @@ public final class QueueIndex implements CommandApplier, QueueEnds {
 
     @Override
     public long maxOffset(int topicId, int queueId) {
-        Slots slots = slots(topicId, queueId);
+        TopicOffsets slots = offsets(topicId, queueId);
         if (slots == null) {
             return 0;
         }
@@ -173,7 +174,7 @@ public final class QueueIndex implements CommandApplier, QueueEnds {
         if (from >= to) {
             return runs;
         }
-        Predicate<IndexRow> collect = row -> {
+        Predicate<QueueIndexRow> collect = row -> {
             for (MessageRun run : row.runs()) {
                 if (run.endOffset() > from && run.baseOffset() < to) {
                     runs.add(run.between(from, to));
@@ -185,7 +186,7 @@ public final class QueueIndex implements CommandApplier, QueueEnds {
             return true;
         };
         // Rows may be missing if they were trimmed or deleted concurrently.
-        Optional<IndexRow> first = lastRowBelow(topicId, queueId, from + 1);
+        Optional<QueueIndexRow> first = lastRowBelow(topicId, queueId, from + 1);
         if (first.isEmpty() || collect.test(first.get())) {
             scanRows(topicId, queueId, from + 1, to, collect);
         }
@@ -293,29 +294,29 @@ public final class QueueIndex implements CommandApplier, QueueEnds {
     }
 
     /** Returns the last index row that starts below the offset. */
-    private Optional<IndexRow> lastRowBelow(int topicId, int queueId, long offset) {
-        Optional<IndexRow> open = buffer.openRow(topicId, queueId).filter(row -> row.baseOffset() < offset);
+    private Optional<QueueIndexRow> lastRowBelow(int topicId, int queueId, long offset) {
+        Optional<QueueIndexRow> open = buffer.openRow(topicId, queueId).filter(row -> row.baseOffset() < offset);
         if (open.isPresent()) {
             return open;
         }
-        List<IndexRow> found = new ArrayList<>(1);
+        List<QueueIndexRow> found = new ArrayList<>(1);
         store.scanBackwards(
                 Family.QUEUE_INDEX, key(topicId, queueId, 0), key(topicId, queueId, offset), (key, value) -> {
-                    found.add(IndexRow.of(key, value));
+                    found.add(QueueIndexRow.of(key, value));
                     return false;
                 });
         return found.stream().findFirst();
     }
 
     /** Visits the rows that start in [from, to), until the visitor returns false. */
-    private void scanRows(int topicId, int queueId, long from, long to, Predicate<IndexRow> visitor) {
+    private void scanRows(int topicId, int queueId, long from, long to, Predicate<QueueIndexRow> visitor) {
         // The buffer is read first, because a row moves from the buffer to the store.
-        Optional<IndexRow> open =
+        Optional<QueueIndexRow> open =
                 buffer.openRow(topicId, queueId).filter(row -> row.baseOffset() >= from && row.baseOffset() < to);
-        long storedTo = open.map(IndexRow::baseOffset).orElse(to);
+        long storedTo = open.map(QueueIndexRow::baseOffset).orElse(to);
         boolean[] wantsMore = {true};
         store.scan(Family.QUEUE_INDEX, key(topicId, queueId, from), key(topicId, queueId, storedTo), (key, value) -> {
-            wantsMore[0] = visitor.test(IndexRow.of(key, value));
+            wantsMore[0] = visitor.test(QueueIndexRow.of(key, value));
             return wantsMore[0];
         });
         if (wantsMore[0] && open.isPresent()) {
@@ -448,7 +449,7 @@ public final class QueueIndex implements CommandApplier, QueueEnds {
     }
 
     private long assignOffsets(TopicView topic, int queueId, int count) {
-        Slots slots = slotsOf(topic);
+        TopicOffsets slots = offsetsOf(topic);
         long base = nextOffset(topic, queueId);
         if (!slots.touched[queueId]) {
             slots.touched[queueId] = true;
@@ -461,7 +462,7 @@ public final class QueueIndex implements CommandApplier, QueueEnds {
 
     /** Returns the offset that the next message of the queue will get. */
     public long nextOffset(TopicView topic, int queueId) {
-        Slots slots = slotsOf(topic);
+        TopicOffsets slots = offsetsOf(topic);
         if (slots.next[queueId] == UNKNOWN) {
             slots.next[queueId] = maxOffset(topic.topicId(), queueId);
         }
@@ -477,7 +478,7 @@ public final class QueueIndex implements CommandApplier, QueueEnds {
         buffer = storedBuffer(source, topics, bufferLimits, pending);
         TrimPoint stored = storedTrim(source, trim.generation + 1);
         synchronized (this) {
-            byTopicId = new @Nullable Slots[16];
+            byTopicId = new @Nullable TopicOffsets[16];
         }
         trim = stored;
         sequencedTrim = stored;
@@ -489,7 +490,7 @@ public final class QueueIndex implements CommandApplier, QueueEnds {
     }
 
     @Override
-    public Object sequence(Entry entry, ByteBuffer payload, long entryTimeMillis) {
+    public Object sequence(LogEntry entry, ByteBuffer payload, long entryTimeMillis) {
         TrimLog command = TrimLog.decode(payload);
         // A trim never extends past its own log entry, so it cannot delete later messages.
         long upTo = trimmable.applyAsLong(sequencedTrim.logIndex, Math.min(command.upToIndex(), entry.index()));
@@ -500,7 +501,7 @@ public final class QueueIndex implements CommandApplier, QueueEnds {
     }
 
     private void topicDeleted(int topicId) {
-        forgetSlots(topicId);
+        dropOffsets(topicId);
         buffer.topicDeleted(topicId);
         pending.deleteRange(key(topicId, 0, 0), key(topicId + 1, 0, 0));
     }
@@ -526,14 +527,14 @@ public final class QueueIndex implements CommandApplier, QueueEnds {
         for (int i = 0; i < touchedCount; i += 2) {
             int topicId = touched[i];
             int queueId = touched[i + 1];
-            Slots slots = byTopicId[topicId];
+            TopicOffsets slots = byTopicId[topicId];
             if (slots == null) {
                 continue; // The topic was deleted later in the same apply batch.
             }
             slots.touched[queueId] = false;
             long end = slots.next[queueId];
             slots.visible.set(queueId, end);
-            for (QueueListener listener : listeners) {
+            for (QueueAppendListener listener : listeners) {
                 listener.advanced(topicId, queueId, end);
             }
         }
@@ -559,7 +560,7 @@ public final class QueueIndex implements CommandApplier, QueueEnds {
     // ---- cached offsets ----
 
     /** The cached offsets of all queues of one topic, indexed by queue id. */
-    private static final class Slots {
+    private static final class TopicOffsets {
 
         /** The offset after the last message that readers see; {@link #UNKNOWN} until it is first needed. */
         final AtomicLongArray visible;
@@ -576,7 +577,7 @@ public final class QueueIndex implements CommandApplier, QueueEnds {
         final boolean[] touched;
 
         /** @param end the initial end offset of every queue, or {@link #UNKNOWN} */
-        Slots(int queueCount, long end) {
+        TopicOffsets(int queueCount, long end) {
             visible = new AtomicLongArray(queueCount);
             floor = new AtomicLongArray(queueCount);
             floorGeneration = new AtomicLongArray(queueCount);
@@ -592,8 +593,8 @@ public final class QueueIndex implements CommandApplier, QueueEnds {
          * Returns a copy for more queues. Applier thread only; other threads write only values that can be reloaded
          * from the store.
          */
-        Slots grown(int queueCount) {
-            Slots more = new Slots(queueCount, UNKNOWN);
+        TopicOffsets grown(int queueCount) {
+            TopicOffsets more = new TopicOffsets(queueCount, UNKNOWN);
             for (int i = 0; i < next.length; i++) {
                 more.visible.set(i, visible.get(i));
                 more.floor.set(i, floor.get(i));
@@ -606,33 +607,33 @@ public final class QueueIndex implements CommandApplier, QueueEnds {
     }
 
     /** Returns the cached offsets of the queue's topic, or null if the queue does not exist. */
-    private @Nullable Slots slots(int topicId, int queueId) {
+    private @Nullable TopicOffsets offsets(int topicId, int queueId) {
         Optional<TopicView> topic = topics.stored(topicId);
         if (topic.isEmpty() || !topic.get().hasQueue(queueId)) {
             return null;
         }
-        return slotsOf(topic.get());
+        return offsetsOf(topic.get());
     }
 
-    private Slots slotsOf(TopicView topic) {
-        @Nullable Slots[] slots = byTopicId;
-        Slots known = topic.topicId() < slots.length ? slots[topic.topicId()] : null;
-        return known == null ? newSlots(topic) : known;
+    private TopicOffsets offsetsOf(TopicView topic) {
+        @Nullable TopicOffsets[] slots = byTopicId;
+        TopicOffsets known = topic.topicId() < slots.length ? slots[topic.topicId()] : null;
+        return known == null ? newOffsets(topic) : known;
     }
 
     /**
      * Creates the offset cache of a topic. It is synchronized because readers also call it, for topics that the applier
      * has not touched since startup.
      */
-    private synchronized Slots newSlots(TopicView topic) {
-        @Nullable Slots[] slots = byTopicId;
+    private synchronized TopicOffsets newOffsets(TopicView topic) {
+        @Nullable TopicOffsets[] slots = byTopicId;
         if (topic.topicId() >= slots.length) {
             slots = Arrays.copyOf(slots, Math.max(topic.topicId() + 1, slots.length * 2));
         }
-        Slots known = slots[topic.topicId()];
+        TopicOffsets known = slots[topic.topicId()];
         if (known == null) {
             // A new topic has no keys, and searching for them would scan all tombstones of a deleted topic before it.
-            known = new Slots(topic.queueCount(), topics.isNew(topic) ? 0 : UNKNOWN);
+            known = new TopicOffsets(topic.queueCount(), topics.isNew(topic) ? 0 : UNKNOWN);
             slots[topic.topicId()] = known;
         }
         byTopicId = slots;
@@ -644,18 +645,18 @@ public final class QueueIndex implements CommandApplier, QueueEnds {
      * caches the store.
      */
     private synchronized void topicGrows(TopicView topic) {
-        @Nullable Slots[] slots = byTopicId;
-        Slots known = topic.topicId() < slots.length ? slots[topic.topicId()] : null;
+        @Nullable TopicOffsets[] slots = byTopicId;
+        TopicOffsets known = topic.topicId() < slots.length ? slots[topic.topicId()] : null;
         if (known == null) {
-            newSlots(topic);
+            newOffsets(topic);
         } else {
             slots[topic.topicId()] = known.grown(topic.queueCount());
             byTopicId = slots;
         }
     }
 
-    private synchronized void forgetSlots(int topicId) {
-        @Nullable Slots[] slots = byTopicId;
+    private synchronized void dropOffsets(int topicId) {
+        @Nullable TopicOffsets[] slots = byTopicId;
         if (topicId < slots.length) {
             slots[topicId] = null;
         }

@@ -2,14 +2,14 @@ package io.argosy.broker.state.queue;
 
 import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.ConditionalEnqueue;
 import io.argosy.broker.state.command.PublishBatch;
-import io.argosy.broker.state.command.PublishMulti;
-import io.argosy.broker.state.command.Release;
-import io.argosy.broker.state.message.Expansion;
-import io.argosy.broker.state.store.RecentlyUsed;
+import io.argosy.broker.state.command.PublishMultiQueue;
+import io.argosy.broker.state.message.CompactBatchExpander;
+import io.argosy.broker.state.store.LogIndexLruCache;
 import io.argosy.broker.state.topic.TopicTable;
-import io.argosy.raft.Entry;
-import io.argosy.raft.RaftNode.DamagedEntryException;
+import io.argosy.raft.LogEntry;
+import io.argosy.raft.RaftNode.CorruptEntryException;
 import io.argosy.raft.RaftNode.TrimmedException;
 import io.argosy.wire.batch.BodyCodec;
 import io.argosy.wire.batch.CompactBatch;
@@ -45,10 +45,10 @@ public final class QueueReader {
 
     // Consumers without batch support take a few messages at a time. Without these caches, each request would read and
     // decompress the whole batch again.
-    private final RecentlyUsed<Entry> read =
-            new RecentlyUsed<>(READ_BYTES_MAX, entry -> entry.payloadBytes() + KEPT_OVERHEAD_BYTES);
-    private final RecentlyUsed<ByteBuffer> opened =
-            new RecentlyUsed<>(OPEN_BYTES_MAX, bodies -> bodies.remaining() + KEPT_OVERHEAD_BYTES);
+    private final LogIndexLruCache<LogEntry> read =
+            new LogIndexLruCache<>(READ_BYTES_MAX, entry -> entry.payloadBytes() + KEPT_OVERHEAD_BYTES);
+    private final LogIndexLruCache<ByteBuffer> opened =
+            new LogIndexLruCache<>(OPEN_BYTES_MAX, bodies -> bodies.remaining() + KEPT_OVERHEAD_BYTES);
 
     /** @param topics the source of topic names, which compact batches do not contain */
     public QueueReader(MessageLog log, TopicTable topics) {
@@ -61,14 +61,14 @@ public final class QueueReader {
      * a run. The future is already complete on return if all were cached.
      *
      * @param runs the runs in ascending log order, as {@link QueueIndex#locate} returns them
-     * @return a future that fails with a possibly wrapped {@link DamagedEntryException} or {@link TrimmedException} if
+     * @return a future that fails with a possibly wrapped {@link CorruptEntryException} or {@link TrimmedException} if
      *     the first run is unreadable. If a later run is unreadable, it returns the messages before that run
      */
     public CompletableFuture<List<StoredMessage>> read(List<MessageRun> runs, long bytesMax) {
-        return new Reading(runs, bytesMax).go(List.of());
+        return new ReadOperation(runs, bytesMax).proceed(List.of());
     }
 
-    private final class Reading {
+    private final class ReadOperation {
 
         private final List<MessageRun> runs;
         private final long bytesMax;
@@ -76,16 +76,16 @@ public final class QueueReader {
         private long bytes;
         private int next;
 
-        Reading(List<MessageRun> runs, long bytesMax) {
+        ReadOperation(List<MessageRun> runs, long bytesMax) {
             this.runs = runs;
             this.bytesMax = bytesMax;
         }
 
         /** Collects messages from the fetched and cached entries, then reads the first missing entry from disk. */
-        CompletableFuture<List<StoredMessage>> go(List<Entry> fetched) {
+        CompletableFuture<List<StoredMessage>> proceed(List<LogEntry> fetched) {
             while (next < runs.size() && (messages.isEmpty() || bytes < bytesMax)) {
                 MessageRun run = runs.get(next);
-                Optional<Entry> entry = fetched(fetched, run.logIndex())
+                Optional<LogEntry> entry = fetched(fetched, run.logIndex())
                         .or(() -> log.cached(run.logIndex()))
                         .or(() -> read.get(run.logIndex()));
                 if (entry.isEmpty()) {
@@ -97,7 +97,7 @@ public final class QueueReader {
             return CompletableFuture.completedFuture(messages);
         }
 
-        private Optional<Entry> fetched(List<Entry> entries, long index) {
+        private Optional<LogEntry> fetched(List<LogEntry> entries, long index) {
             if (entries.isEmpty()) {
                 return Optional.empty();
             }
@@ -112,9 +112,10 @@ public final class QueueReader {
                     .thenCompose(found -> {
                         // Give each entry its own bytes, because the result is also retained for a while and is
                         // accounted by message size.
-                        List<Entry> entries = found.stream().map(Entry::owned).toList();
-                        entries.forEach(entry -> read.keep(entry.index(), entry));
-                        return go(entries);
+                        List<LogEntry> entries =
+                                found.stream().map(LogEntry::owned).toList();
+                        entries.forEach(entry -> read.put(entry.index(), entry));
+                        return proceed(entries);
                     })
                     .exceptionallyCompose(failure -> !messages.isEmpty() && missing(failure)
                             ? CompletableFuture.completedFuture(messages)
@@ -123,18 +124,18 @@ public final class QueueReader {
 
         private boolean missing(Throwable failure) {
             Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
-            return cause instanceof DamagedEntryException || cause instanceof TrimmedException;
+            return cause instanceof CorruptEntryException || cause instanceof TrimmedException;
         }
 
-        private void take(MessageRun run, Entry entry) {
-            ByteBuffer payload = Release.storedBy(entry.payload());
+        private void take(MessageRun run, LogEntry entry) {
+            ByteBuffer payload = ConditionalEnqueue.publishPayload(entry.payload());
             if (Command.kindOf(payload) == Command.Kind.PUBLISH_COMPACT) {
                 expand(run, CompactBatch.of(payload), 0);
             } else if (Command.kindOf(payload) == Command.Kind.PUBLISH_MULTI) {
-                PublishMulti.Part part = PublishMulti.partWith(payload, run.firstOrdinal());
+                PublishMultiQueue.Part part = PublishMultiQueue.partWith(payload, run.firstOrdinal());
                 expand(run, part.batch(), part.firstOrdinal());
             } else {
-                view(run, PublishBatch.of(payload), Release.targetGroupOf(entry.payload()));
+                view(run, PublishBatch.of(payload), ConditionalEnqueue.targetGroupOf(entry.payload()));
             }
         }
 
@@ -145,8 +146,9 @@ public final class QueueReader {
          * @param batchOrdinal the ordinal of the batch's first message in its log entry
          */
         private void expand(MessageRun run, CompactBatch batch, int batchOrdinal) {
-            Optional<Expansion> expansion = topics.stored(batch.topicId())
-                    .flatMap(topic -> bodies(run, batch).map(bodies -> new Expansion(batch, bodies, topic.name())));
+            Optional<CompactBatchExpander> expansion = topics.stored(batch.topicId())
+                    .flatMap(topic ->
+                            bodies(run, batch).map(bodies -> new CompactBatchExpander(batch, bodies, topic.name())));
             for (int i = 0; expansion.isPresent() && i < run.count() && (messages.isEmpty() || bytes < bytesMax); i++) {
                 int ordinal = run.firstOrdinal() + i;
                 ByteBuffer message = expansion.get().message(ordinal - batchOrdinal);
@@ -164,7 +166,7 @@ public final class QueueReader {
             long logIndex = run.logIndex();
             return opened.get(logIndex).or(() -> {
                 Optional<ByteBuffer> bodies = batch.openBodies();
-                bodies.ifPresent(found -> opened.keep(logIndex, found));
+                bodies.ifPresent(found -> opened.put(logIndex, found));
                 return bodies;
             });
         }

@@ -1,7 +1,7 @@
 package io.argosy.broker.state.queue;
 
 import io.argosy.broker.state.command.PublishBatch;
-import io.argosy.broker.state.message.SystemFields;
+import io.argosy.broker.state.message.SystemPropertyReader;
 import java.nio.ByteBuffer;
 
 /**
@@ -20,7 +20,7 @@ public interface TagHashes {
         ByteBuffer bytes = batch.encode();
         int position = batch.messagesPosition();
         for (int i = 0; i < hashes.length; i++) {
-            hashes[i] = SystemFields.groupHashOf(bytes, position, batch.messageLength(i));
+            hashes[i] = SystemPropertyReader.groupHashOf(bytes, position, batch.messageLength(i));
             position += batch.messageLength(i);
         }
         return ordinal -> hashes[ordinal];

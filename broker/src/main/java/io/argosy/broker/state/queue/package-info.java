@@ -3,7 +3,7 @@
  * {@link io.argosy.broker.state.queue.QueueIndex}, with values in the layout of
  * {@link io.argosy.broker.state.queue.MessageRun}. Offsets have no gaps, are assigned on the applier thread, and are
  * the same on all replicas. {@link io.argosy.broker.state.queue.PublishApplier} and
- * {@link io.argosy.broker.state.queue.CompactApplier} deduplicate messages in log order. The package deals in log
+ * {@link io.argosy.broker.state.queue.CompactBatchApplier} deduplicate messages in log order. The package deals in log
  * indexes and ordinals, not in file positions or consumers.
  *
  * <p>Log index and entry time increase with the queue offset, which binary searches rely on. A pending message must

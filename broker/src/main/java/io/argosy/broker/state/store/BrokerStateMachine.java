@@ -2,8 +2,8 @@ package io.argosy.broker.state.store;
 
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.store.StateStore.Family;
-import io.argosy.raft.Entry;
 import io.argosy.raft.EntryType;
+import io.argosy.raft.LogEntry;
 import io.argosy.raft.RoleChange;
 import io.argosy.raft.StateMachine;
 import java.io.IOException;
@@ -38,13 +38,13 @@ public final class BrokerStateMachine implements StateMachine {
     private final List<CommandApplier> appliers;
     private final Map<Command.Kind, CommandApplier> byKind = new EnumMap<>(Command.Kind.class);
     private final List<Consumer<RoleChange>> roleListeners = new CopyOnWriteArrayList<>();
-    private final List<Consumer<List<Entry>>> runListeners = new CopyOnWriteArrayList<>();
+    private final List<Consumer<List<LogEntry>>> applyListeners = new CopyOnWriteArrayList<>();
     private volatile LongSupplier readFrom = () -> Long.MAX_VALUE;
 
     // Applier thread only.
     private long appliedIndex;
     private long storedTimeMillis;
-    private final RunResults results = new RunResults();
+    private final ApplyBatchResults results = new ApplyBatchResults();
     /** The changes of the latest apply batch, kept for a retry while the disk is full. */
     private Optional<StateStore.Batch> unwritten = Optional.empty();
 
@@ -125,22 +125,22 @@ public final class BrokerStateMachine implements StateMachine {
 
     /**
      * Makes the applied state durable. It blocks on disk I/O, so the applier thread must not call it. If the disk is
-     * full, nothing becomes durable, and {@link #hasRoom} returns false until a later call succeeds.
+     * full, nothing becomes durable, and {@link #hasSpace} returns false until a later call succeeds.
      */
     public void flush() {
         long flushing = unflushedBytes;
         try {
             store.flush();
-        } catch (NoRoomException e) {
+        } catch (NoSpaceException e) {
             becameFull(e);
             return;
         }
-        foundRoom();
+        spaceRecovered();
         subtractFlushed(flushing);
     }
 
     @Override
-    public boolean hasRoom() {
+    public boolean hasSpace() {
         return !full;
     }
 
@@ -149,12 +149,12 @@ public final class BrokerStateMachine implements StateMachine {
      * file may exceed the free space of a full log.
      */
     @Override
-    public boolean makesRoom(ByteBuffer payload) {
+    public boolean freesSpace(ByteBuffer payload) {
         byte kind = payload.hasRemaining() ? payload.get(payload.position()) : 0;
         return kind == Command.Kind.KEEP.code() || kind == Command.Kind.TRIM_LOG.code();
     }
 
-    private void becameFull(NoRoomException failure) {
+    private void becameFull(NoSpaceException failure) {
         if (!full) {
             full = true;
             log.error(
@@ -164,7 +164,7 @@ public final class BrokerStateMachine implements StateMachine {
         }
     }
 
-    private void foundRoom() {
+    private void spaceRecovered() {
         if (full) {
             full = false;
             log.warn("the disk has free space again; state writes have resumed");
@@ -180,32 +180,32 @@ public final class BrokerStateMachine implements StateMachine {
     }
 
     @Override
-    public void apply(List<Entry> entries) {
+    public void apply(List<LogEntry> entries) {
         StateStore.Batch changes = unwritten.orElseGet(() -> changesOf(entries));
         unwritten = Optional.of(changes);
         try {
             store.write(changes, appliedIndex);
-        } catch (NoRoomException e) {
+        } catch (NoSpaceException e) {
             becameFull(e);
             throw e;
         }
-        foundRoom();
+        spaceRecovered();
         unwritten = Optional.empty();
         changes.close();
-        addUnflushed(entries.stream().mapToLong(Entry::frameBytes).sum());
+        addUnflushed(entries.stream().mapToLong(LogEntry::frameBytes).sum());
         for (CommandApplier applier : appliers) {
             applier.visible();
         }
-        runListeners.forEach(listener -> listener.accept(entries));
+        applyListeners.forEach(listener -> listener.accept(entries));
     }
 
     /**
      * Runs the sequence and index steps of {@link CommandApplier}. They run once per apply batch, even if the store
      * write is retried.
      */
-    private StateStore.Batch changesOf(List<Entry> entries) {
+    private StateStore.Batch changesOf(List<LogEntry> entries) {
         results.begin(appliedIndex + 1);
-        for (Entry entry : entries) {
+        for (LogEntry entry : entries) {
             if (entry.index() != appliedIndex + 1) {
                 throw new IllegalStateException(
                         "entry " + entry.index() + " does not follow applied index " + appliedIndex);
@@ -227,7 +227,7 @@ public final class BrokerStateMachine implements StateMachine {
         return batch;
     }
 
-    private Object sequence(Entry entry) {
+    private Object sequence(LogEntry entry) {
         if (entry.type() != EntryType.COMMAND) {
             return CommandApplier.NO_RESULT;
         }
@@ -260,8 +260,8 @@ public final class BrokerStateMachine implements StateMachine {
     /**
      * Registers a listener that is called on the applier thread with each batch of entries, once readers can see it.
      */
-    public void onApplied(Consumer<List<Entry>> listener) {
-        runListeners.add(listener);
+    public void onApplied(Consumer<List<LogEntry>> listener) {
+        applyListeners.add(listener);
     }
 
     /**

@@ -1,7 +1,7 @@
 package io.argosy.broker.state.store;
 
 import io.argosy.broker.state.command.Command;
-import io.argosy.raft.Entry;
+import io.argosy.raft.LogEntry;
 import java.nio.ByteBuffer;
 import java.util.Set;
 
@@ -31,7 +31,7 @@ public interface CommandApplier {
      * @return the result for the entry's proposer, which knows its type
      * @throws RuntimeException for bytes that no broker version could have proposed; this stops the replica
      */
-    Object sequence(Entry entry, ByteBuffer payload, long entryTimeMillis);
+    Object sequence(LogEntry entry, ByteBuffer payload, long entryTimeMillis);
 
     /**
      * Step two: adds the in-memory changes to the store batch. Called once per apply batch, after all of its entries

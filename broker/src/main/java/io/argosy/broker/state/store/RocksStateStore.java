@@ -1,8 +1,8 @@
 package io.argosy.broker.state.store;
 
 import io.argosy.raft.StateMachine.CheckedFile;
-import io.argosy.raft.StateMachine.NoRoomException;
-import io.argosy.raft.node.FailureHook;
+import io.argosy.raft.StateMachine.NoSpaceException;
+import io.argosy.raft.node.FatalErrorHandler;
 import io.argosy.raft.storage.DiskFullException;
 import io.argosy.raft.storage.FileSystemDisk;
 import java.io.IOException;
@@ -61,14 +61,14 @@ import org.slf4j.LoggerFactory;
  * that purpose (R40). All column families are flushed atomically, so a crash leaves the state as of one applied index,
  * which each batch stores in {@link Family#META}. Every error is thrown, and the applier then stops the replica.
  *
- * <p>Every database call goes through the {@link LifetimeGuard}, so no shutdown order can access freed memory.
+ * <p>Every database call goes through the {@link StoreCloseGuard}, so no shutdown order can access freed memory.
  */
 public final class RocksStateStore implements StateStore {
 
     private static final byte[] APPLIED_KEY = "applied-index".getBytes(StandardCharsets.US_ASCII);
 
     /** The recovery advice that is appended to an error message about corruption that cannot be repaired. */
-    private static final String WAY_OUT =
+    private static final String RECOVERY_ADVICE =
             "It cannot be rebuilt from the log or from another replica: restore the data directory"
                     + " from a backup, or start with an empty one";
 
@@ -97,15 +97,15 @@ public final class RocksStateStore implements StateStore {
     private static final Logger log = LoggerFactory.getLogger(RocksStateStore.class);
 
     private final List<RocksObject> owned = new ArrayList<>();
-    private final StateFolder files;
-    private final StateDamage damage;
+    private final StateDirectory files;
+    private final StateCorruptionPolicy damage;
     private final AtomicBoolean damageReported = new AtomicBoolean();
     private final FlushListener flushListener = new FlushListener();
     private final DBOptions dbOptions;
     private final ColumnFamilyOptions familyOptions;
     private final RateLimiter compactionPace;
 
-    private final LifetimeGuard guard = new LifetimeGuard();
+    private final StoreCloseGuard guard = new StoreCloseGuard();
 
     private volatile Runnable beforeFlush = () -> {};
 
@@ -116,7 +116,7 @@ public final class RocksStateStore implements StateStore {
     private final ReadOptions persistedOnly;
     private volatile long appliedIndex;
 
-    private RocksStateStore(StateFolder files, long memoryBytes, StateDamage damage)
+    private RocksStateStore(StateDirectory files, long memoryBytes, StateCorruptionPolicy damage)
             throws RocksDBException, IOException {
         this.files = files;
         this.damage = damage;
@@ -165,7 +165,7 @@ public final class RocksStateStore implements StateStore {
             throw e;
         }
         try {
-            requireKnownLayout(db.get(handle(Family.META), readOptions, Layout.key()));
+            requireKnownLayout(db.get(handle(Family.META), readOptions, StateLayoutVersion.key()));
             this.appliedIndex = readDurableIndex();
         } catch (RocksDBException | IOException e) {
             close();
@@ -174,9 +174,10 @@ public final class RocksStateStore implements StateStore {
     }
 
     private static void requireKnownLayout(byte @Nullable [] layout) throws IOException {
-        if (layout != null && ByteBuffer.wrap(layout).getInt() > Layout.KNOWN) {
+        if (layout != null && ByteBuffer.wrap(layout).getInt() > StateLayoutVersion.SUPPORTED) {
             throw new IOException("this state has layout "
-                    + ByteBuffer.wrap(layout).getInt() + ", but this version of Argosy supports " + Layout.KNOWN
+                    + ByteBuffer.wrap(layout).getInt() + ", but this version of Argosy supports "
+                    + StateLayoutVersion.SUPPORTED
                     + ": start the version that wrote it, or a newer one");
         }
     }
@@ -238,7 +239,7 @@ public final class RocksStateStore implements StateStore {
      * @throws StateStoreException if RocksDB cannot open the directory
      */
     public static RocksStateStore open(Path folder, long memoryBytes) {
-        return open(new StateFolder(folder, step -> {}), memoryBytes);
+        return open(new StateDirectory(folder, step -> {}), memoryBytes);
     }
 
     /**
@@ -247,46 +248,47 @@ public final class RocksStateStore implements StateStore {
      *
      * @throws StateStoreException if the directory cannot be opened, or is corrupt and cannot be rebuilt
      */
-    public static RocksStateStore open(Path folder, long memoryBytes, StateDamage damage) {
-        return open(new StateFolder(folder, step -> {}), memoryBytes, damage);
+    public static RocksStateStore open(Path folder, long memoryBytes, StateCorruptionPolicy damage) {
+        return open(new StateDirectory(folder, step -> {}), memoryBytes, damage);
     }
 
-    static RocksStateStore open(StateFolder files, long memoryBytes) {
-        return open(files, memoryBytes, StateDamage.REFUSED);
+    static RocksStateStore open(StateDirectory files, long memoryBytes) {
+        return open(files, memoryBytes, StateCorruptionPolicy.FAIL);
     }
 
-    static RocksStateStore open(StateFolder files, long memoryBytes, StateDamage damage) {
+    static RocksStateStore open(StateDirectory files, long memoryBytes, StateCorruptionPolicy damage) {
         Path folder = files.path();
         try {
-            NativeLibrary.load(folder.resolveSibling("native"));
+            RocksLibraryLoader.load(folder.resolveSibling("native"));
             files.recover();
-            Optional<String> noted = files.notedDamage();
+            Optional<String> noted = files.recordedCorruption();
             if (noted.isPresent()) {
-                beginAnew(files, damage, noted.get());
+                resetCorrupt(files, damage, noted.get());
             }
             try {
                 return new RocksStateStore(files, memoryBytes, damage);
             } catch (RocksDBException e) {
-                if (!isDamage(e) || !damage.canBeRebuilt().getAsBoolean()) {
+                if (!isCorruption(e) || !damage.canBeRebuilt().getAsBoolean()) {
                     throw e;
                 }
-                beginAnew(files, damage, String.valueOf(e.getMessage()));
+                resetCorrupt(files, damage, String.valueOf(e.getMessage()));
                 return new RocksStateStore(files, memoryBytes, damage);
             }
         } catch (RocksDBException e) {
             String message = "cannot open " + folder + ": " + e.getMessage();
             throw isFullDisk(e)
-                    ? new NoRoomException(message)
-                    : new StateStoreException(message + (isDamage(e) ? ". " + WAY_OUT : ""), e);
+                    ? new NoSpaceException(message)
+                    : new StateStoreException(message + (isCorruption(e) ? ". " + RECOVERY_ADVICE : ""), e);
         } catch (IOException e) {
             String message = "cannot open " + folder + ": " + e.getMessage();
-            throw isFullDisk(e, folder) ? new NoRoomException(message) : new StateStoreException(message, e);
+            throw isFullDisk(e, folder) ? new NoSpaceException(message) : new StateStoreException(message, e);
         }
     }
 
-    private static void beginAnew(StateFolder files, StateDamage damage, String why) throws IOException {
+    private static void resetCorrupt(StateDirectory files, StateCorruptionPolicy damage, String why)
+            throws IOException {
         if (!damage.canBeRebuilt().getAsBoolean()) {
-            throw new IOException("it is corrupt: " + why + ". " + WAY_OUT);
+            throw new IOException("it is corrupt: " + why + ". " + RECOVERY_ADVICE);
         }
         Path aside = files.setAside(damage.clock().instant());
         log.error(
@@ -301,7 +303,7 @@ public final class RocksStateStore implements StateStore {
      * Returns whether the error means corrupt or missing files, as opposed to a full disk, a lock conflict or a newer
      * format.
      */
-    private static boolean isDamage(RocksDBException e) {
+    private static boolean isCorruption(RocksDBException e) {
         Status status = e.getStatus();
         if (status == null) {
             return false;
@@ -337,10 +339,10 @@ public final class RocksStateStore implements StateStore {
      */
     private RuntimeException failed(String what, RocksDBException e) {
         if (isFullDisk(e)) {
-            return new NoRoomException(what + ": " + e.getMessage());
+            return new NoSpaceException(what + ": " + e.getMessage());
         }
         StateStoreException failure = new StateStoreException(what + ": " + e.getMessage(), e);
-        if (isDamage(e)) {
+        if (isCorruption(e)) {
             report(failure);
         }
         return failure;
@@ -354,22 +356,22 @@ public final class RocksStateStore implements StateStore {
         log.error(
                 "state store files are corrupt: this replica stops itself on purpose, with exit code {}."
                         + " {} folder={}",
-                FailureHook.STATE_DAMAGED,
+                FatalErrorHandler.STATE_DAMAGED,
                 rebuilt
                         ? "Start it again: it moves the files aside and rebuilds the state from its log or from"
                                 + " another replica"
-                        : WAY_OUT,
+                        : RECOVERY_ADVICE,
                 files.path(),
                 found);
         if (rebuilt) {
             try {
-                files.noteDamage(String.valueOf(found.getMessage()));
+                files.recordCorruption(String.valueOf(found.getMessage()));
             } catch (IOException e) {
                 found.addSuppressed(e);
                 log.error("cannot record the corruption for the next start folder={}", files.path(), e);
             }
         }
-        damage.onDamage().accept(found);
+        damage.onCorruption().accept(found);
     }
 
     private <T extends RocksObject> T own(T resource) {
@@ -608,7 +610,7 @@ public final class RocksStateStore implements StateStore {
                 report(new StateStoreException("table file " + name + " is corrupt: " + e.getMessage(), e));
             }
             // A state that cannot be rebuilt keeps serving its intact data.
-            return new CheckedFile(name, sizeBytes, Optional.of(e.getMessage() + ". " + WAY_OUT));
+            return new CheckedFile(name, sizeBytes, Optional.of(e.getMessage() + ". " + RECOVERY_ADVICE));
         } finally {
             guard.exit();
         }
@@ -628,7 +630,7 @@ public final class RocksStateStore implements StateStore {
         } finally {
             guard.exit();
         }
-        requireSound(target);
+        verifyChecksums(target);
         return indexOf(metaOf(target, APPLIED_KEY));
     }
 
@@ -636,16 +638,16 @@ public final class RocksStateStore implements StateStore {
      * Verifies the checksums of a snapshot's table files. Otherwise a follower would detect the corruption, and request
      * the same snapshot again.
      */
-    private void requireSound(Path copy) throws IOException {
+    private void verifyChecksums(Path copy) throws IOException {
         try (Stream<Path> listed = Files.list(copy)) {
             for (Path file :
-                    listed.filter(f -> StateFolder.name(f).endsWith(".sst")).toList()) {
+                    listed.filter(f -> StateDirectory.name(f).endsWith(".sst")).toList()) {
                 try (Options options = new Options();
                         SstFileReader reader = new SstFileReader(options)) {
                     reader.open(file.toString());
                     reader.verifyChecksum();
                 } catch (RocksDBException e) {
-                    RuntimeException found = failed("table file " + StateFolder.name(file) + " is corrupt", e);
+                    RuntimeException found = failed("table file " + StateDirectory.name(file) + " is corrupt", e);
                     throw new IOException(found.getMessage(), found);
                 }
             }
@@ -674,7 +676,7 @@ public final class RocksStateStore implements StateStore {
             throw new IOException("cannot read the copy in " + copy, e);
         } finally {
             try (Stream<Path> listed = Files.list(copy)) {
-                for (Path file : listed.filter(f -> StateFolder.name(f).startsWith("LOG"))
+                for (Path file : listed.filter(f -> StateDirectory.name(f).startsWith("LOG"))
                         .toList()) {
                     Files.delete(file);
                 }
@@ -684,11 +686,11 @@ public final class RocksStateStore implements StateStore {
 
     /**
      * Replaces the state with a snapshot. A crash midway leaves an empty store, which is then restored again; see
-     * {@link StateFolder}.
+     * {@link StateDirectory}.
      */
     @Override
     public void restore(Path source) throws IOException {
-        requireKnownLayout(metaOf(source, Layout.key()));
+        requireKnownLayout(metaOf(source, StateLayoutVersion.key()));
         guard.enterExclusively();
         boolean restored = false;
         try {

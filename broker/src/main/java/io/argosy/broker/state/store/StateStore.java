@@ -1,7 +1,7 @@
 package io.argosy.broker.state.store;
 
 import io.argosy.raft.StateMachine.CheckedFile;
-import io.argosy.raft.StateMachine.NoRoomException;
+import io.argosy.raft.StateMachine.NoSpaceException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -56,14 +56,14 @@ public interface StateStore extends AutoCloseable {
      * Writes the batch and the applied index atomically. They are visible on return, and durable after {@link #flush}
      * (R40).
      *
-     * @throws NoRoomException if the disk is full; nothing has changed, and the same batch may be written later
+     * @throws NoSpaceException if the disk is full; nothing has changed, and the same batch may be written later
      */
     void write(Batch batch, long appliedIndex);
 
     /**
      * Makes all writes so far durable, with all column families at the same applied index.
      *
-     * @throws NoRoomException if the disk is full; the writes stay readable, and may be flushed later
+     * @throws NoSpaceException if the disk is full; the writes stay readable, and may be flushed later
      */
     void flush();
 

@@ -4,7 +4,7 @@
  * {@link io.argosy.broker.state.store.CommandApplier} in the package that owns its data. Only the applier thread
  * writes.
  *
- * <p>Every call into RocksDB passes {@link io.argosy.broker.state.store.LifetimeGuard}, so closing and restoring
+ * <p>Every call into RocksDB passes {@link io.argosy.broker.state.store.StoreCloseGuard}, so closing and restoring
  * exclude all other calls. A scan checks the guard at every row: it fails with
  * {@link io.argosy.broker.state.store.StoreClosedException} after a close, and continues after its last key following a
  * restore. A failed restore leaves the store closed.

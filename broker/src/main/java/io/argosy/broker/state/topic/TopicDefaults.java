@@ -8,6 +8,6 @@ import java.time.Duration;
  * @param autoCreate whether the first message to an unknown topic creates it, and with how many queues
  * @param retention the minimum time for which messages are retained
  */
-public record TopicDefaults(Topics.AutoCreate autoCreate, Duration retention) {
-    public static final TopicDefaults DEFAULT = new TopicDefaults(Topics.AutoCreate.DEFAULT, Duration.ofDays(3));
+public record TopicDefaults(TopicCatalog.AutoCreate autoCreate, Duration retention) {
+    public static final TopicDefaults DEFAULT = new TopicDefaults(TopicCatalog.AutoCreate.DEFAULT, Duration.ofDays(3));
 }

@@ -1,24 +1,24 @@
 package io.argosy.broker.state.topic;
 
-import io.argosy.broker.state.command.ChangeTime;
+import io.argosy.broker.state.command.BrokerGroupStage;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.ConfigureBrokerGroup;
 import io.argosy.broker.state.command.ConfigureTopic;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
-import io.argosy.broker.state.command.OldRetention;
+import io.argosy.broker.state.command.ExtendTopicToGroup;
+import io.argosy.broker.state.command.FullLogPolicy;
 import io.argosy.broker.state.command.ResolveDeletion;
-import io.argosy.broker.state.command.SpreadTopic;
-import io.argosy.broker.state.command.Stage;
+import io.argosy.broker.state.command.RetentionGracePeriod;
+import io.argosy.broker.state.command.SettingsTimestamp;
 import io.argosy.broker.state.command.TopicPermission;
 import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.command.TopicType;
-import io.argosy.broker.state.command.Undo;
-import io.argosy.broker.state.command.WhenFull;
+import io.argosy.broker.state.command.UndoWindow;
 import io.argosy.broker.state.store.CommandApplier;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.store.StateStore.Family;
-import io.argosy.raft.Entry;
+import io.argosy.raft.LogEntry;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -52,7 +52,7 @@ import org.jspecify.annotations.Nullable;
  * for non-default settings. {@link Family#META} stores under {@code topics}: next id (4), version of the table (8),
  * total queue count (8).
  */
-public final class TopicTable implements Topics, CommandApplier {
+public final class TopicTable implements TopicCatalog, CommandApplier {
 
     /** The maximum number of queues in a broker group, which bounds memory use and the size of routes. */
     public static final long GROUP_QUEUES_MAX = 4_000_000;
@@ -65,7 +65,7 @@ public final class TopicTable implements Topics, CommandApplier {
 
     private final ConcurrentHashMap<String, TopicView> byName = new ConcurrentHashMap<>();
     private volatile @Nullable TopicView[] byId = new @Nullable TopicView[16];
-    private final GroupStage stage = new GroupStage();
+    private final BrokerGroupLifecycle stage = new BrokerGroupLifecycle();
     /** The soft-deleted topics, ordered by restore deadline. They are also in {@link #byId}. */
     private final NavigableSet<TopicView> deleted = new ConcurrentSkipListSet<>(
             Comparator.comparingLong(TopicView::deletedUntilMillis).thenComparingInt(TopicView::topicId));
@@ -87,7 +87,7 @@ public final class TopicTable implements Topics, CommandApplier {
     private final List<IntConsumer> deleteListeners = new CopyOnWriteArrayList<>();
     private final List<Consumer<TopicView>> growListeners = new CopyOnWriteArrayList<>();
     private final List<SpreadListener> spreadListeners = new CopyOnWriteArrayList<>();
-    private final List<ReturnListener> returnListeners = new CopyOnWriteArrayList<>();
+    private final List<RestoreListener> restoreListeners = new CopyOnWriteArrayList<>();
 
     /** Loads the persisted state from the store. */
     public TopicTable(StateStore store) {
@@ -171,9 +171,9 @@ public final class TopicTable implements Topics, CommandApplier {
      * Returns the topics that reject new messages instead of deleting unread ones when the log is full. Scans all
      * topics.
      */
-    public List<TopicView> refusing() {
+    public List<TopicView> rejecting() {
         return byName.values().stream()
-                .filter(topic -> topic.whenFull() == WhenFull.REFUSE)
+                .filter(topic -> topic.whenFull() == FullLogPolicy.REFUSE)
                 .toList();
     }
 
@@ -206,12 +206,12 @@ public final class TopicTable implements Topics, CommandApplier {
     }
 
     @Override
-    public Stage stage() {
-        return stage.now();
+    public BrokerGroupStage stage() {
+        return stage.current();
     }
 
     /** Returns the tracker of the broker group's lifecycle stage, which offers more detail than {@link #stage}. */
-    public GroupStage stages() {
+    public BrokerGroupLifecycle lifecycle() {
         return stage;
     }
 
@@ -239,7 +239,7 @@ public final class TopicTable implements Topics, CommandApplier {
     /** A listener for a topic that is extended from other broker groups to this one. */
     @FunctionalInterface
     public interface SpreadListener {
-        void created(int topicId, int queueCount, List<SpreadTopic.Reader> readers, long entryTimeMillis);
+        void created(int topicId, int queueCount, List<ExtendTopicToGroup.Subscriber> readers, long entryTimeMillis);
     }
 
     /**
@@ -251,16 +251,16 @@ public final class TopicTable implements Topics, CommandApplier {
 
     /** A listener for a soft-deleted topic that is restored. */
     @FunctionalInterface
-    public interface ReturnListener {
-        void returned(int topicId, boolean renamed, long entryTimeMillis);
+    public interface RestoreListener {
+        void restored(int topicId, boolean renamed, long entryTimeMillis);
     }
 
     /**
      * Registers a listener for each restored topic. It is called before readers see the topic, under the rules of
      * {@link #onDelete}.
      */
-    public void onReturn(ReturnListener listener) {
-        returnListeners.add(listener);
+    public void onRestore(RestoreListener listener) {
+        restoreListeners.add(listener);
     }
 
     // ---- applier thread ----
@@ -306,17 +306,17 @@ public final class TopicTable implements Topics, CommandApplier {
     }
 
     @Override
-    public Object sequence(Entry entry, ByteBuffer payload, long entryTimeMillis) {
+    public Object sequence(LogEntry entry, ByteBuffer payload, long entryTimeMillis) {
         Command.Kind kind = Command.kindOf(payload);
         if (kind == Command.Kind.DELETED_TOPIC) {
-            return afterDeletion(ResolveDeletion.decode(payload), entryTimeMillis);
+            return resolveDeletion(ResolveDeletion.decode(payload), entryTimeMillis);
         }
         if (kind == Command.Kind.CREATE_TOPIC) {
-            return SpreadTopic.isIn(payload)
-                    ? spread(SpreadTopic.decode(payload), entryTimeMillis)
+            return ExtendTopicToGroup.matches(payload)
+                    ? spread(ExtendTopicToGroup.decode(payload), entryTimeMillis)
                     : create(CreateTopic.decode(payload));
         }
-        if (kind == Command.Kind.CONFIGURE && ConfigureBrokerGroup.isIn(payload)) {
+        if (kind == Command.Kind.CONFIGURE && ConfigureBrokerGroup.matches(payload)) {
             return change(ConfigureBrokerGroup.decode(payload), entry.index());
         }
         return kind == Command.Kind.CONFIGURE
@@ -328,18 +328,18 @@ public final class TopicTable implements Topics, CommandApplier {
      * Changes the broker group's stage. Reaching GONE purges all topics, so that no later message is stored and
      * acknowledged.
      */
-    private Stage change(ConfigureBrokerGroup command, long logIndex) {
+    private BrokerGroupStage change(ConfigureBrokerGroup command, long logIndex) {
         if (stage.change(command, logIndex)) {
-            if (stage.now() == Stage.GONE) {
+            if (stage.current() == BrokerGroupStage.GONE) {
                 all().forEach(topic -> delete(new DeleteTopic(command.timestampMillis(), topic.name())));
-                List.copyOf(deleted).forEach(this::end);
+                List.copyOf(deleted).forEach(this::purge);
             }
             sequencedVersion++;
         }
-        return stage.now();
+        return stage.current();
     }
 
-    private TopicOutcome create(CreateTopic command) {
+    private TopicCommandOutcome create(CreateTopic command) {
         return create(new TopicView(
                 command.name(),
                 nextId,
@@ -350,11 +350,11 @@ public final class TopicTable implements Topics, CommandApplier {
                 TopicPermission.READ_WRITE,
                 0,
                 command.changedMillis(),
-                OldRetention.NONE,
+                RetentionGracePeriod.NONE,
                 0));
     }
 
-    private TopicOutcome spread(SpreadTopic command, long entryTimeMillis) {
+    private TopicCommandOutcome spread(ExtendTopicToGroup command, long entryTimeMillis) {
         TopicSettings settings = command.settings();
         TopicView topic = new TopicView(
                 command.name(),
@@ -366,34 +366,34 @@ public final class TopicTable implements Topics, CommandApplier {
                 settings.permission().orElseThrow(),
                 0,
                 settings.changedMillis(),
-                OldRetention.NONE,
+                RetentionGracePeriod.NONE,
                 0);
-        TopicOutcome outcome = create(topic);
-        if (outcome instanceof TopicOutcome.Created) {
+        TopicCommandOutcome outcome = create(topic);
+        if (outcome instanceof TopicCommandOutcome.Created) {
             spreadListeners.forEach(listener ->
                     listener.created(topic.topicId(), topic.queueCount(), command.readers(), entryTimeMillis));
         }
         return outcome;
     }
 
-    private TopicOutcome create(TopicView topic) {
+    private TopicCommandOutcome create(TopicView topic) {
         TopicView existing = byName.get(topic.name());
         if (existing != null) {
-            return new TopicOutcome.Exists(existing);
+            return new TopicCommandOutcome.Exists(existing);
         }
-        if (stage.now() == Stage.GONE || !makeRoom(topic.queueCount())) {
-            return new TopicOutcome.TooManyQueues();
+        if (stage.current() == BrokerGroupStage.GONE || !freeCapacity(topic.queueCount())) {
+            return new TopicCommandOutcome.TooManyQueues();
         }
         nextId = Math.incrementExact(nextId);
         queues += topic.queueCount();
-        show(topic);
+        publish(topic);
         if (topic.changedMillis() != 0) {
             settingsChanges.incrementAndGet();
         }
-        return new TopicOutcome.Created(topic);
+        return new TopicCommandOutcome.Created(topic);
     }
 
-    private void show(TopicView topic) {
+    private void publish(TopicView topic) {
         put(topic);
         unwritten.add(topic.topicId());
         pending.add(new Change.Created(topic, ++sequencedVersion));
@@ -403,36 +403,36 @@ public final class TopicTable implements Topics, CommandApplier {
      * Purges the oldest soft-deleted topics until the additional queues fit. Returns false and purges nothing if they
      * cannot fit.
      */
-    private boolean makeRoom(int more) {
+    private boolean freeCapacity(int more) {
         long excess = queues + more - GROUP_QUEUES_MAX;
         if (excess > 0
                 && excess > deleted.stream().mapToLong(TopicView::queueCount).sum()) {
             return false;
         }
         while (queues + more > GROUP_QUEUES_MAX) {
-            end(deleted.first());
+            purge(deleted.first());
         }
         return true;
     }
 
-    private TopicOutcome alter(ConfigureTopic command, long entryTimeMillis) {
+    private TopicCommandOutcome alter(ConfigureTopic command, long entryTimeMillis) {
         TopicView before = byName.get(command.name());
         if (before == null) {
-            return new TopicOutcome.Missing(command.name());
+            return new TopicCommandOutcome.Missing(command.name());
         }
         TopicSettings settings = command.settings();
         if (command.copy() && !settings.isNewerThan(before.shared())) {
-            return new TopicOutcome.Altered(before);
+            return new TopicCommandOutcome.Altered(before);
         }
         long changedMillis = before.changedMillis();
         if (command.copy()) {
             changedMillis = settings.changedMillis();
         } else if (settings.hasShared()) {
-            changedMillis = ChangeTime.after(changedMillis, settings.changedMillis(), entryTimeMillis);
+            changedMillis = SettingsTimestamp.after(changedMillis, settings.changedMillis(), entryTimeMillis);
         }
         int more = Math.max(0, settings.queueCount().orElse(0) - before.queueCount());
-        if (!makeRoom(more)) {
-            return new TopicOutcome.TooManyQueues();
+        if (!freeCapacity(more)) {
+            return new TopicCommandOutcome.TooManyQueues();
         }
         TopicType type = settings.type().orElse(before.type());
         int groupQueues = more > 0 && before.groupQueues() == 0 ? before.queueCount() : before.groupQueues();
@@ -456,38 +456,38 @@ public final class TopicTable implements Topics, CommandApplier {
         put(after);
         settingsChanges.incrementAndGet();
         unwritten.add(after.topicId());
-        if (isNews(before, after)) {
+        if (changesRoute(before, after)) {
             pending.add(new Change.Altered(after, ++sequencedVersion));
         }
-        return new TopicOutcome.Altered(after);
+        return new TopicCommandOutcome.Altered(after);
     }
 
-    private static boolean isNews(TopicView before, TopicView after) {
+    private static boolean changesRoute(TopicView before, TopicView after) {
         return before.queueCount() != after.queueCount()
                 || before.type() != after.type()
                 || before.permission() != after.permission();
     }
 
-    private TopicOutcome delete(DeleteTopic command) {
+    private TopicCommandOutcome delete(DeleteTopic command) {
         TopicView topic = byName.remove(command.name());
         if (topic == null) {
-            return new TopicOutcome.Missing(command.name());
+            return new TopicCommandOutcome.Missing(command.name());
         }
         pending.add(new Change.Deleted(topic.name(), ++sequencedVersion));
         if (command.untilMillis() == 0) {
-            end(topic);
+            purge(topic);
         } else {
             put(topic.deletedUntil(command.untilMillis()));
             unwritten.add(topic.topicId());
-            if (deletedCount > Undo.DELETED_MAX) {
-                end(deleted.first());
+            if (deletedCount > UndoWindow.DELETED_MAX) {
+                purge(deleted.first());
             }
         }
-        return new TopicOutcome.Deleted(topic);
+        return new TopicCommandOutcome.Deleted(topic);
     }
 
     /** Deletes the topic permanently. */
-    private void end(TopicView topic) {
+    private void purge(TopicView topic) {
         unlist(topic);
         byId[topic.topicId()] = null;
         queues -= topic.queueCount();
@@ -501,38 +501,40 @@ public final class TopicTable implements Topics, CommandApplier {
         }
     }
 
-    private Undo.Result afterDeletion(ResolveDeletion command, long entryTimeMillis) {
+    private UndoWindow.Result resolveDeletion(ResolveDeletion command, long entryTimeMillis) {
         TopicView topic = topicOrNull(command.id());
         if (topic == null || !topic.isDeleted()) {
-            return topic != null && topic.name().equals(command.name()) ? Undo.Result.DONE : Undo.Result.MISSING;
+            return topic != null && topic.name().equals(command.name())
+                    ? UndoWindow.Result.DONE
+                    : UndoWindow.Result.MISSING;
         }
-        if (command.step() != Undo.Step.GONE) {
-            return bringBack(topic, command, entryTimeMillis);
+        if (command.step() != UndoWindow.Action.GONE) {
+            return restore(topic, command, entryTimeMillis);
         }
         if (topic.deletedUntilMillis() != command.untilMillis()) {
-            return Undo.Result.MISSING;
+            return UndoWindow.Result.MISSING;
         }
-        end(topic);
-        return Undo.Result.DONE;
+        purge(topic);
+        return UndoWindow.Result.DONE;
     }
 
-    private Undo.Result bringBack(TopicView topic, ResolveDeletion command, long entryTimeMillis) {
+    private UndoWindow.Result restore(TopicView topic, ResolveDeletion command, long entryTimeMillis) {
         TopicView other = byName.get(command.name());
-        if (other != null && command.step() == Undo.Step.BACK) {
-            return Undo.Result.NAME_TAKEN;
+        if (other != null && command.step() == UndoWindow.Action.BACK) {
+            return UndoWindow.Result.NAME_TAKEN;
         }
         unlist(topic);
         long changedMillis = topic.changedMillis();
-        if (command.step() == Undo.Step.REPLACE) {
-            changedMillis =
-                    ChangeTime.ofReplacement(changedMillis, other == null ? 0 : other.changedMillis(), command.stamp());
+        if (command.step() == UndoWindow.Action.REPLACE) {
+            changedMillis = SettingsTimestamp.ofReplacement(
+                    changedMillis, other == null ? 0 : other.changedMillis(), command.stamp());
             delete(new DeleteTopic(command.timestampMillis(), command.name(), command.untilMillis()));
         }
         boolean renamed = !topic.name().equals(command.name());
-        returnListeners.forEach(listener -> listener.returned(topic.topicId(), renamed, entryTimeMillis));
-        show(topic.backAs(command.name(), changedMillis));
+        restoreListeners.forEach(listener -> listener.restored(topic.topicId(), renamed, entryTimeMillis));
+        publish(topic.restoredAs(command.name(), changedMillis));
         settingsChanges.incrementAndGet();
-        return Undo.Result.DONE;
+        return UndoWindow.Result.DONE;
     }
 
     @Override
@@ -613,7 +615,7 @@ public final class TopicTable implements Topics, CommandApplier {
     /** Returns the topic's non-default settings, for its stored row. */
     private static TopicSettings settings(TopicView topic) {
         return new TopicSettings(
-                Optional.of(topic.whenFull()).filter(value -> value != WhenFull.DELETE_OLDEST),
+                Optional.of(topic.whenFull()).filter(value -> value != FullLogPolicy.DELETE_OLDEST),
                 Optional.empty(),
                 Optional.of(topic.type()).filter(value -> value != TopicType.NORMAL),
                 Optional.of(topic.permission()).filter(value -> value != TopicPermission.READ_WRITE),
@@ -639,12 +641,12 @@ public final class TopicTable implements Topics, CommandApplier {
                 topicId,
                 queueCount,
                 retention,
-                settings.flatMap(TopicSettings::whenFull).orElse(WhenFull.DELETE_OLDEST),
+                settings.flatMap(TopicSettings::whenFull).orElse(FullLogPolicy.DELETE_OLDEST),
                 settings.flatMap(TopicSettings::type).orElse(TopicType.NORMAL),
                 settings.flatMap(TopicSettings::permission).orElse(TopicPermission.READ_WRITE),
                 settings.map(said -> said.groupQueues().orElse(0)).orElse(0),
                 settings.map(TopicSettings::changedMillis).orElse(0L),
-                settings.map(TopicSettings::oldRetention).orElse(OldRetention.NONE),
+                settings.map(TopicSettings::oldRetention).orElse(RetentionGracePeriod.NONE),
                 settings.map(TopicSettings::deletedUntilMillis).orElse(0L));
     }
 }

@@ -1,11 +1,11 @@
 package io.argosy.broker.state.topic;
 
-import io.argosy.broker.state.command.OldRetention;
+import io.argosy.broker.state.command.FullLogPolicy;
+import io.argosy.broker.state.command.RetentionGracePeriod;
 import io.argosy.broker.state.command.TopicPermission;
 import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.command.TopicType;
-import io.argosy.broker.state.command.WhenFull;
-import io.argosy.wire.batch.GroupQueues;
+import io.argosy.wire.batch.MessageGroupPartitioner;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -19,7 +19,7 @@ import java.util.OptionalInt;
  * @param groupQueues the number of queues that message groups are hashed over, or 0 for all. A message group never
  *     moves to an added queue, because new messages could then overtake its older ones
  * @param changedMillis the modification time of the {@link #shared} settings; see
- *     {@link io.argosy.broker.state.command.ChangeTime}
+ *     {@link io.argosy.broker.state.command.SettingsTimestamp}
  * @param oldRetention the previous retention, which applies for a grace period after the retention was shortened
  * @param deletedUntilMillis the restore deadline if the topic is soft-deleted; otherwise 0
  */
@@ -28,20 +28,20 @@ public record TopicView(
         int topicId,
         int queueCount,
         Duration retention,
-        WhenFull whenFull,
+        FullLogPolicy whenFull,
         TopicType type,
         TopicPermission permission,
         int groupQueues,
         long changedMillis,
-        OldRetention oldRetention,
+        RetentionGracePeriod oldRetention,
         long deletedUntilMillis) {
 
     /** Creates the view of a topic with default settings. */
     public TopicView(String name, int topicId, int queueCount, Duration retention) {
-        this(name, topicId, queueCount, retention, WhenFull.DELETE_OLDEST);
+        this(name, topicId, queueCount, retention, FullLogPolicy.DELETE_OLDEST);
     }
 
-    public TopicView(String name, int topicId, int queueCount, Duration retention, WhenFull whenFull) {
+    public TopicView(String name, int topicId, int queueCount, Duration retention, FullLogPolicy whenFull) {
         this(
                 name,
                 topicId,
@@ -52,7 +52,7 @@ public record TopicView(
                 TopicPermission.READ_WRITE,
                 0,
                 0,
-                OldRetention.NONE,
+                RetentionGracePeriod.NONE,
                 0);
     }
 
@@ -74,7 +74,7 @@ public record TopicView(
     }
 
     /** Returns the retention grace period that results from applying the settings change at the given time. */
-    OldRetention oldRetentionAfter(TopicSettings change, long entryTimeMillis) {
+    RetentionGracePeriod oldRetentionAfter(TopicSettings change, long entryTimeMillis) {
         Duration wanted = change.retention().orElse(retention);
         Duration counts = retentionAt(entryTimeMillis);
         long untilMillis = change.oldRetention().untilMillis();
@@ -82,8 +82,8 @@ public record TopicView(
             return oldRetention; // A retried command does not restart the grace period.
         }
         return untilMillis != 0 && wanted.compareTo(counts) < 0
-                ? new OldRetention(untilMillis, counts)
-                : OldRetention.NONE;
+                ? new RetentionGracePeriod(untilMillis, counts)
+                : RetentionGracePeriod.NONE;
     }
 
     public boolean isDeleted() {
@@ -94,7 +94,7 @@ public record TopicView(
         return with(name, changedMillis, millis);
     }
 
-    TopicView backAs(String newName, long newChangedMillis) {
+    TopicView restoredAs(String newName, long newChangedMillis) {
         return with(newName, newChangedMillis, 0);
     }
 
@@ -124,7 +124,7 @@ public record TopicView(
 
     /** Returns the id of the queue that stores all messages of a message group. */
     public int queueOfGroup(int groupHash) {
-        return GroupQueues.queueOf(groupHash, queuesOfGroups());
+        return MessageGroupPartitioner.queueOf(groupHash, queuesOfGroups());
     }
 
     /** Returns the number of queues that message groups are hashed over. */

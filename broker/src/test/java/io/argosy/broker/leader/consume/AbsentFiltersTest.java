@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
-import io.argosy.broker.leader.leases.AbsentFilter;
+import io.argosy.broker.leader.leases.AbsentFilterBacklog;
 import io.argosy.broker.state.command.CreateTopic;
-import io.argosy.broker.state.command.KeepFilters;
-import io.argosy.broker.state.command.KeptFilter;
+import io.argosy.broker.state.command.FullLogPolicy;
+import io.argosy.broker.state.command.RetainFilters;
+import io.argosy.broker.state.command.RetainedFilter;
 import io.argosy.broker.state.command.TopicType;
-import io.argosy.broker.state.command.WhenFull;
-import io.argosy.broker.state.filter.Filter;
+import io.argosy.broker.state.filter.MessageFilter;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.FilterExpression;
@@ -36,7 +36,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class AbsentFiltersTest extends ConsumersOfAGroup {
 
     private void createTopic(TopicType type) {
-        leader.commit(new CreateTopic(1, "orders", 1, Duration.ofDays(3), WhenFull.DELETE_OLDEST, type));
+        leader.commit(new CreateTopic(1, "orders", 1, Duration.ofDays(3), FullLogPolicy.DELETE_OLDEST, type));
     }
 
     /** @param messageGroup empty for none */
@@ -69,9 +69,9 @@ class AbsentFiltersTest extends ConsumersOfAGroup {
         return sink;
     }
 
-    private static Optional<Set<Filter>> tags(String... expressions) {
-        return Optional.of(
-                Set.copyOf(List.of(expressions).stream().map(Filter::ofTags).toList()));
+    private static Optional<Set<MessageFilter>> tags(String... expressions) {
+        return Optional.of(Set.copyOf(
+                List.of(expressions).stream().map(MessageFilter::ofTags).toList()));
     }
 
     private Sink received(String client, String tags) {
@@ -135,7 +135,7 @@ class AbsentFiltersTest extends ConsumersOfAGroup {
             assertThat(kept.messages()).isEqualTo(3000);
             assertThat(kept.more()).isFalse();
         });
-        leader.commit(new KeepFilters(1, "g", 1, List.of(new KeptFilter(false, "b", 0))));
+        leader.commit(new RetainFilters(1, "g", 1, List.of(new RetainedFilter(false, "b", 0))));
         pass(4);
 
         assertThat(absent()).isEmpty();
@@ -160,7 +160,7 @@ class AbsentFiltersTest extends ConsumersOfAGroup {
         assertThat(absent())
                 .singleElement()
                 .satisfies(kept -> assertThat(kept.filter().usedMillis()).isBetween(leftMillis - 5_000, leftMillis));
-        leader.commit(new KeepFilters(1, "g", 1, List.of(new KeptFilter(false, "b", 0))));
+        leader.commit(new RetainFilters(1, "g", 1, List.of(new RetainedFilter(false, "b", 0))));
         pass(10);
         receive("ca", "a");
         pass(4);
@@ -169,8 +169,8 @@ class AbsentFiltersTest extends ConsumersOfAGroup {
         assertThat(lag()).isZero();
     }
 
-    private List<AbsentFilter> absent() {
-        List<AbsentFilter> absent = new ArrayList<>();
+    private List<AbsentFilterBacklog> absent() {
+        List<AbsentFilterBacklog> absent = new ArrayList<>();
         consuming.absentFilters("g", absent::addAll);
         loop.settle();
         return absent;
@@ -214,7 +214,7 @@ class AbsentFiltersTest extends ConsumersOfAGroup {
 
         assertThat(lag()).isZero();
         assertThat(leader.progress.keptFilters("g", 1))
-                .extracting(KeptFilter::expression)
+                .extracting(RetainedFilter::expression)
                 .containsExactly("a");
     }
 

@@ -34,7 +34,7 @@ class ClockSetForwardTest {
         ConsumingFixture.Sink waiting = f.call("c2", receive("g").setLongPollingTimeout(seconds(20)));
         Duration almost = Duration.ofSeconds(3_599);
 
-        var unused = f.consuming.pass(almost, () -> f.loop.setClockForward(almost));
+        var unused = f.consuming.skipTime(almost, () -> f.loop.setClockForward(almost));
         f.pass(900);
         assertThat(waiting.answered()).isFalse();
         f.pass(200);

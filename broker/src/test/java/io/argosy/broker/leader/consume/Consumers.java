@@ -1,17 +1,17 @@
 package io.argosy.broker.leader.consume;
 
 import io.argosy.broker.state.command.Command;
-import io.argosy.broker.state.command.KeepFilters;
-import io.argosy.broker.state.command.KeptFilter;
+import io.argosy.broker.state.command.RetainFilters;
+import io.argosy.broker.state.command.RetainedFilter;
 import io.argosy.broker.state.group.AckedOffsets;
-import io.argosy.broker.state.group.AppliedProgress;
 import io.argosy.broker.state.group.ConsumeCommand;
 import io.argosy.broker.state.group.ConsumeCommand.QueueChange;
-import io.argosy.broker.state.group.GroupViews.GroupView;
-import io.argosy.broker.state.group.GroupViews.QueueView;
+import io.argosy.broker.state.group.ConsumerGroupTable;
+import io.argosy.broker.state.group.ConsumerGroupViews.GroupView;
+import io.argosy.broker.state.group.ConsumerGroupViews.QueueView;
+import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.group.Lease;
 import io.argosy.broker.state.group.ProgressChange;
-import io.argosy.broker.state.group.QueueRef;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,19 +30,21 @@ public final class Consumers {
 
     /** What consumers want, and do not want any more. */
     public static ByteBuffer filters(long timestampMillis, SplittableRandom random) {
-        List<KeptFilter> filters = new ArrayList<>();
+        List<RetainedFilter> filters = new ArrayList<>();
         for (int i = random.nextInt(3); i >= 0; i--) {
-            filters.add(new KeptFilter(
+            filters.add(new RetainedFilter(
                     random.nextBoolean(), "tag" + random.nextInt(3), random.nextInt(3) == 0 ? 0 : timestampMillis));
         }
-        return new KeepFilters(timestampMillis, "g" + random.nextInt(3), 1 + random.nextInt(TOPICS), filters).encode();
+        return new RetainFilters(timestampMillis, "g" + random.nextInt(3), 1 + random.nextInt(TOPICS), filters)
+                .encode();
     }
 
     /** Changes of any kind; without one, the command only makes a group known. */
     public static ByteBuffer command(long timestampMillis, SplittableRandom random) {
         List<QueueChange> changes = new ArrayList<>();
         for (int i = random.nextInt(8); i > 0; i--) {
-            QueueRef queue = new QueueRef("g" + random.nextInt(2), 1 + random.nextInt(TOPICS), random.nextInt(2));
+            GroupQueueKey queue =
+                    new GroupQueueKey("g" + random.nextInt(2), 1 + random.nextInt(TOPICS), random.nextInt(2));
             changes.add(new QueueChange(queue, change(timestampMillis, random)));
         }
         return new ConsumeCommand(timestampMillis, List.of("g" + random.nextInt(3)), changes).encode();
@@ -57,7 +59,7 @@ public final class Consumers {
             case 1 -> new ProgressChange.Advanced(first);
             case 2 ->
                 random.nextInt(3) == 0
-                        ? new ProgressChange.Sought(first, timestampMillis)
+                        ? new ProgressChange.OffsetReset(first, timestampMillis)
                         : new ProgressChange.PullCommitted(first);
             case 3, 4, 5 -> new ProgressChange.Leased(first, count, lease(timestampMillis, random));
             default -> new ProgressChange.Acked(first, count);
@@ -81,7 +83,7 @@ public final class Consumers {
 
     /** A group has read everything below the offset. */
     public static Command read(String group, int topicId, int queueId, long below) {
-        QueueRef queue = new QueueRef(group, topicId, queueId);
+        GroupQueueKey queue = new GroupQueueKey(group, topicId, queueId);
         return new ConsumeCommand(
                 1,
                 List.of(group),
@@ -91,7 +93,7 @@ public final class Consumers {
     }
 
     /** Of all that operators and the next leader see. */
-    public static long hashOf(AppliedProgress applied) {
+    public static long hashOf(ConsumerGroupTable applied) {
         long hash = 0;
         for (String name : applied.groups()) {
             GroupView group = applied.group(name).orElseThrow();
@@ -103,7 +105,7 @@ public final class Consumers {
             for (QueueView queue : group.queues()) {
                 // Not what was deleted unread: each replica counts that since its start.
                 hash = hash * 31 + Objects.hash(queue.base(), queue.ackedAbove(), queue.inFlight(), queue.lag());
-                QueueRef ref = new QueueRef(name, queue.topicId(), queue.queueId());
+                GroupQueueKey ref = new GroupQueueKey(name, queue.topicId(), queue.queueId());
                 hash = hash * 31 + applied.copyOf(ref).hashCode();
             }
         }

@@ -5,21 +5,21 @@ import com.google.protobuf.Duration;
 import io.argosy.broker.LeaderUnderTest;
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
-import io.argosy.broker.leader.core.Access;
+import io.argosy.broker.leader.core.LeaderMemoryBudget;
 import io.argosy.broker.leader.core.Leadership;
-import io.argosy.broker.leader.core.TopicUse;
-import io.argosy.broker.leader.core.WorkingMemory;
+import io.argosy.broker.leader.core.ResourceAuthorizer;
+import io.argosy.broker.leader.core.TopicAccessChecker;
 import io.argosy.broker.leader.leases.ConsumeConfig;
 import io.argosy.broker.leader.leases.ManualLoop;
 import io.argosy.broker.leader.leases.NothingTaken;
-import io.argosy.broker.leader.leases.QueueMessages;
+import io.argosy.broker.leader.leases.QueueMessageSource;
 import io.argosy.broker.leader.session.ClientLiveness;
-import io.argosy.broker.state.command.ConfigureGroup;
+import io.argosy.broker.state.command.ConfigureConsumerGroup;
+import io.argosy.broker.state.command.ConsumerGroupSettings;
 import io.argosy.broker.state.command.CreateTopic;
-import io.argosy.broker.state.command.GroupSettings;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.PublishBatch.ClientHash;
-import io.argosy.broker.state.filter.Filter;
+import io.argosy.broker.state.filter.MessageFilter;
 import io.argosy.broker.state.queue.QueueReader;
 import io.argosy.broker.state.queue.StoredMessage;
 import io.argosy.broker.state.store.InMemoryStateStore;
@@ -32,7 +32,7 @@ import io.argosy.proto.v2.Resource;
 import io.argosy.proto.v2.SystemProperties;
 import io.argosy.server.listener.ByteBudget;
 import io.argosy.wire.batch.BytesHash;
-import io.argosy.wire.protocol.FailureText;
+import io.argosy.wire.protocol.ConsumerFailureText;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -56,14 +56,14 @@ abstract class ConsumersOfAGroup implements Leadership, ClientLiveness {
     boolean ends = true;
     boolean filtersKept = true;
     /** What living clients want; empty while the leader does not know it. */
-    Optional<Set<Filter>> filters = Optional.empty();
+    Optional<Set<MessageFilter>> filters = Optional.empty();
 
     boolean failuresKept = true;
     boolean groupsWait = true;
 
-    final WorkingMemory memory = new WorkingMemory(64 << 20);
+    final LeaderMemoryBudget memory = new LeaderMemoryBudget(64 << 20);
 
-    Consuming consuming = consuming();
+    ConsumeService consuming = consuming();
 
     @AfterEach
     void whatALeaderKeepsIsGoneWithItsTerm() {
@@ -73,21 +73,21 @@ abstract class ConsumersOfAGroup implements Leadership, ClientLiveness {
         NothingTaken.expect(memory);
     }
 
-    Consuming consuming() {
-        Consuming made = new Consuming(
-                new Consuming.Parts(
+    ConsumeService consuming() {
+        ConsumeService made = new ConsumeService(
+                new ConsumeService.Dependencies(
                         leader.raft,
                         leader.proposals,
                         this,
                         leader.topics,
-                        new TopicUse(leader.topics, Access.OPEN),
+                        new TopicAccessChecker(leader.topics, ResourceAuthorizer.OPEN),
                         leader.progress,
                         this,
                         "127.0.0.1",
                         loop,
                         new ByteBudget(64 << 20, Integer.MAX_VALUE),
                         memory,
-                        new Consuming.Attempts(
+                        new ConsumeService.RetryFeatures(
                                 () -> ends,
                                 () -> failuresKept,
                                 () -> groupsWait,
@@ -97,7 +97,7 @@ abstract class ConsumersOfAGroup implements Leadership, ClientLiveness {
                         () -> true,
                         loop),
                 ConsumeConfig.DEFAULT,
-                QueueMessages.of(leader.queues, new QueueReader(leader.messageLog, leader.topics)),
+                QueueMessageSource.of(leader.queues, new QueueReader(leader.messageLog, leader.topics)),
                 loop);
         leader.queues.onAdvance(made::advanced);
         loop.settle();
@@ -148,16 +148,16 @@ abstract class ConsumersOfAGroup implements Leadership, ClientLiveness {
         for (int seconds : delaysSeconds) {
             delays.add(java.time.Duration.ofSeconds(seconds));
         }
-        leader.commit(new ConfigureGroup(
+        leader.commit(new ConfigureConsumerGroup(
                 1,
                 "g",
-                new GroupSettings(
+                new ConsumerGroupSettings(
                         Optional.of(attempts), Optional.of(List.copyOf(delays)), Optional.empty(), Optional.empty())));
     }
 
     void ackTimeout(int seconds) {
-        leader.commit(new ConfigureGroup(
-                1, "g", GroupSettings.NONE.ackTimeout(Optional.of(java.time.Duration.ofSeconds(seconds)))));
+        leader.commit(new ConfigureConsumerGroup(
+                1, "g", ConsumerGroupSettings.NONE.ackTimeout(Optional.of(java.time.Duration.ofSeconds(seconds)))));
     }
 
     CallContext client(String agent) {
@@ -193,7 +193,7 @@ abstract class ConsumersOfAGroup implements Leadership, ClientLiveness {
                 .setTopic(Resource.newBuilder().setName("orders"))
                 .setReceiptHandle(message.getSystemProperties().getReceiptHandle())
                 .setInvisibleDuration(Duration.newBuilder().setSeconds(seconds));
-        FailureText.into(request, failure);
+        ConsumerFailureText.into(request, failure);
         GrpcCalls.changeInvisibleDuration(consuming)
                 .handle(client(agent), request.build().toByteString(), sink);
         loop.settle();
@@ -256,7 +256,7 @@ abstract class ConsumersOfAGroup implements Leadership, ClientLiveness {
     }
 
     @Override
-    public Optional<Set<Filter>> filters(String group, String topic) {
+    public Optional<Set<MessageFilter>> filters(String group, String topic) {
         return filters;
     }
 

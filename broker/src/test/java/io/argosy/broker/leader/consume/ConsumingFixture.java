@@ -6,27 +6,27 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Duration;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.argosy.broker.api.CallContext;
-import io.argosy.broker.leader.core.Access;
-import io.argosy.broker.leader.core.Proposals;
-import io.argosy.broker.leader.core.TopicUse;
-import io.argosy.broker.leader.core.WorkingMemory;
+import io.argosy.broker.leader.core.CommandProposer;
+import io.argosy.broker.leader.core.LeaderMemoryBudget;
+import io.argosy.broker.leader.core.ResourceAuthorizer;
+import io.argosy.broker.leader.core.TopicAccessChecker;
 import io.argosy.broker.leader.leases.ConsumeConfig;
 import io.argosy.broker.leader.leases.ManualLoop;
 import io.argosy.broker.leader.leases.NothingTaken;
-import io.argosy.broker.leader.leases.QueueMessages;
-import io.argosy.broker.leader.leases.Subscription;
+import io.argosy.broker.leader.leases.QueueMessageSource;
+import io.argosy.broker.leader.leases.SubscriptionDispatcher;
 import io.argosy.broker.leader.session.ClientLiveness;
 import io.argosy.broker.protocol.rocketmq.ResponseSink;
-import io.argosy.broker.state.filter.Filter;
-import io.argosy.broker.state.group.AppliedProgress;
+import io.argosy.broker.state.filter.MessageFilter;
+import io.argosy.broker.state.group.ConsumerGroupTable;
+import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.group.MapStore;
 import io.argosy.broker.state.group.QueueProgress;
-import io.argosy.broker.state.group.QueueRef;
-import io.argosy.broker.state.message.MessageScan;
+import io.argosy.broker.state.message.MessageScanner;
 import io.argosy.broker.state.queue.StoredMessage;
 import io.argosy.broker.state.store.CommandApplier;
+import io.argosy.broker.state.topic.TopicCatalog;
 import io.argosy.broker.state.topic.TopicView;
-import io.argosy.broker.state.topic.Topics;
 import io.argosy.proto.v1.RenewLeasesRequest;
 import io.argosy.proto.v1.RenewLeasesResponse;
 import io.argosy.proto.v2.AckMessageEntry;
@@ -46,7 +46,7 @@ import io.argosy.proto.v2.Resource;
 import io.argosy.proto.v2.Status;
 import io.argosy.proto.v2.SystemProperties;
 import io.argosy.server.listener.ByteBudget;
-import io.argosy.wire.protocol.ClientMethod;
+import io.argosy.wire.protocol.ClientRpcMethod;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -61,7 +61,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /** Consuming on a log of one replica, under virtual time, with a topic "topic" of three queues. */
-final class ConsumingFixture implements QueueMessages, Topics, ClientLiveness {
+final class ConsumingFixture implements QueueMessageSource, TopicCatalog, ClientLiveness {
 
     static final int TOPIC_ID = 7;
 
@@ -85,11 +85,11 @@ final class ConsumingFixture implements QueueMessages, Topics, ClientLiveness {
     final ManualLoop loop = new ManualLoop();
     final MapStore store = new MapStore();
     final LogOfOne raft;
-    AppliedProgress applied;
-    Consuming consuming;
+    ConsumerGroupTable applied;
+    ConsumeService consuming;
     Optional<RuntimeException> readFailure = Optional.empty();
     final ByteBudget answerBytes = new ByteBudget(64 << 20, Integer.MAX_VALUE);
-    final WorkingMemory memory;
+    final LeaderMemoryBudget memory;
     private final ConsumeConfig config;
     private final Map<Integer, List<StoredMessage>> queues = new HashMap<>();
     private final Map<Integer, Long> floors = new HashMap<>();
@@ -99,11 +99,11 @@ final class ConsumingFixture implements QueueMessages, Topics, ClientLiveness {
     private final List<Consumer<Change>> topicListeners = new ArrayList<>();
     private boolean topicExists = true;
     /** What other living clients of any group want. */
-    Optional<Set<Filter>> audience = Optional.of(Set.of());
+    Optional<Set<MessageFilter>> audience = Optional.of(Set.of());
     /** What consumers may do. */
     boolean rightsAreGone;
 
-    private final Access access = (caller, action, resource, name) -> !rightsAreGone;
+    private final ResourceAuthorizer access = (caller, action, resource, name) -> !rightsAreGone;
 
     /** How many messages were read. */
     long reads;
@@ -115,33 +115,33 @@ final class ConsumingFixture implements QueueMessages, Topics, ClientLiveness {
     }
 
     ConsumingFixture(ConsumeConfig config) {
-        this(config, new WorkingMemory(64 << 20));
+        this(config, new LeaderMemoryBudget(64 << 20));
     }
 
-    ConsumingFixture(ConsumeConfig config, WorkingMemory memory) {
+    ConsumingFixture(ConsumeConfig config, LeaderMemoryBudget memory) {
         this.config = config;
         this.memory = memory;
-        applied = new AppliedProgress(store, topicId -> topicExists, topicId -> true, this, () -> ackTimeouts);
+        applied = new ConsumerGroupTable(store, topicId -> topicExists, topicId -> true, this, () -> ackTimeouts);
         raft = new LogOfOne(store, applied);
         consuming = create();
         loop.settle();
     }
 
-    private Consuming create() {
-        return new Consuming(
-                new Consuming.Parts(
+    private ConsumeService create() {
+        return new ConsumeService(
+                new ConsumeService.Dependencies(
                         raft,
-                        new Proposals(raft, new NoResults()),
+                        new CommandProposer(raft, new NoResults()),
                         raft,
                         this,
-                        new TopicUse(this, access),
+                        new TopicAccessChecker(this, access),
                         applied,
                         this,
                         "127.0.0.1",
                         loop,
                         answerBytes,
                         memory,
-                        new Consuming.Attempts(
+                        new ConsumeService.RetryFeatures(
                                 () -> attemptsEnd,
                                 () -> true,
                                 () -> attemptsEnd,
@@ -159,7 +159,7 @@ final class ConsumingFixture implements QueueMessages, Topics, ClientLiveness {
     void restart() {
         raft.lead(raft.view().term(), false);
         loop.settle();
-        applied = new AppliedProgress(store, topicId -> topicExists, topicId -> true, this, () -> ackTimeouts);
+        applied = new ConsumerGroupTable(store, topicId -> topicExists, topicId -> true, this, () -> ackTimeouts);
         raft.applier(applied);
         raft.lead(raft.view().term() + 1, true);
         consuming = create();
@@ -265,12 +265,12 @@ final class ConsumingFixture implements QueueMessages, Topics, ClientLiveness {
 
     /** As applied, of group "g". */
     QueueProgress progress(int queueId) {
-        return applied.copyOf(new QueueRef("g", TOPIC_ID, queueId)).orElseThrow();
+        return applied.copyOf(new GroupQueueKey("g", TOPIC_ID, queueId)).orElseThrow();
     }
 
     /** As the leader sees it. */
-    Subscription live(String group) {
-        return consuming.term().rooms().stream()
+    SubscriptionDispatcher live(String group) {
+        return consuming.term().subscriptions().stream()
                 .filter(room -> room.key.group().equals(group))
                 .findFirst()
                 .orElseThrow()
@@ -309,7 +309,7 @@ final class ConsumingFixture implements QueueMessages, Topics, ClientLiveness {
     }
 
     Sink ack(String group, String... handles) {
-        Sink sink = new Sink(ClientMethod.ACK_MESSAGE, ByteString.EMPTY);
+        Sink sink = new Sink(ClientRpcMethod.ACK_MESSAGE, ByteString.EMPTY);
         AckMessageRequest.Builder request = AckMessageRequest.newBuilder()
                 .setGroup(Resource.newBuilder().setName(group))
                 .setTopic(Resource.newBuilder().setName("topic"));
@@ -328,7 +328,7 @@ final class ConsumingFixture implements QueueMessages, Topics, ClientLiveness {
 
     /** Renews leases of group "g" as the client. */
     RenewLeasesResponse renew(String client, String... handles) {
-        Sink sink = new Sink(ClientMethod.named("RenewLeases").orElseThrow(), ByteString.EMPTY);
+        Sink sink = new Sink(ClientRpcMethod.named("RenewLeases").orElseThrow(), ByteString.EMPTY);
         RenewLeasesRequest request = RenewLeasesRequest.newBuilder()
                 .setGroup(Resource.newBuilder().setName("g"))
                 .setTopic(Resource.newBuilder().setName("topic"))
@@ -346,7 +346,7 @@ final class ConsumingFixture implements QueueMessages, Topics, ClientLiveness {
                 .setReceiptHandle(handle)
                 .setInvisibleDuration(Duration.newBuilder().setSeconds(seconds))
                 .build();
-        Sink sink = new Sink(ClientMethod.CHANGE_INVISIBLE_DURATION, request.toByteString());
+        Sink sink = new Sink(ClientRpcMethod.CHANGE_INVISIBLE_DURATION, request.toByteString());
         GrpcCalls.changeInvisibleDuration(consuming).handle(client("c"), request.toByteString(), sink);
         loop.settle();
         return sink;
@@ -357,7 +357,7 @@ final class ConsumingFixture implements QueueMessages, Topics, ClientLiveness {
     }
 
     Sink pull(long offset, int queueId, String tags) {
-        Sink sink = new Sink(ClientMethod.PULL_MESSAGE, ByteString.EMPTY);
+        Sink sink = new Sink(ClientRpcMethod.PULL_MESSAGE, ByteString.EMPTY);
         PullMessageRequest request = PullMessageRequest.newBuilder()
                 .setGroup(Resource.newBuilder().setName("g"))
                 .setMessageQueue(queue(queueId))
@@ -386,15 +386,15 @@ final class ConsumingFixture implements QueueMessages, Topics, ClientLiveness {
         volatile boolean notLeader;
         private boolean cancelled;
         private final List<Runnable> onCancel = new ArrayList<>();
-        private final ClientMethod method;
+        private final ClientRpcMethod method;
         private final ByteString request;
 
         /** Of a receive. */
         Sink() {
-            this(ClientMethod.RECEIVE_MESSAGE, ByteString.EMPTY);
+            this(ClientRpcMethod.RECEIVE_MESSAGE, ByteString.EMPTY);
         }
 
-        Sink(ClientMethod method, ByteString request) {
+        Sink(ClientRpcMethod method, ByteString request) {
             this.method = method;
             this.request = request;
         }
@@ -483,8 +483,8 @@ final class ConsumingFixture implements QueueMessages, Topics, ClientLiveness {
         }
 
         @Override
-        public List<ByteString> refusal(Status status) {
-            return method.refusal(status, request, Instant.EPOCH);
+        public List<ByteString> errorResponses(Status status) {
+            return method.errorResponse(status, request, Instant.EPOCH);
         }
 
         @Override
@@ -581,11 +581,11 @@ final class ConsumingFixture implements QueueMessages, Topics, ClientLiveness {
     }
 
     @Override
-    public long tags(int topicId, int queueId, long offset, int messagesMax, TagVisitor visitor) {
+    public long tags(int topicId, int queueId, long offset, int messagesMax, HashVisitor visitor) {
         long from = Math.max(offset, minOffset(topicId, queueId));
         long end = Math.min(maxOffset(topicId, queueId), from + messagesMax);
         for (long i = from; i < end; i++) {
-            MessageScan scan = new MessageScan();
+            MessageScanner scan = new MessageScanner();
             assertThat(scan.scan(
                             queues.getOrDefault(queueId, List.of()).get((int) i).bytes()))
                     .isTrue();
@@ -595,12 +595,12 @@ final class ConsumingFixture implements QueueMessages, Topics, ClientLiveness {
     }
 
     @Override
-    public long groups(int topicId, int queueId, long offset, int messagesMax, TagVisitor visitor) {
+    public long groups(int topicId, int queueId, long offset, int messagesMax, HashVisitor visitor) {
         throw new AssertionError("no topic here has messages in order");
     }
 
     @Override
-    public Optional<Set<Filter>> filters(String group, String topic) {
+    public Optional<Set<MessageFilter>> filters(String group, String topic) {
         return audience;
     }
 
@@ -620,7 +620,7 @@ final class ConsumingFixture implements QueueMessages, Topics, ClientLiveness {
     }
 
     /** Consumers' progress has none. */
-    private static final class NoResults implements Proposals.Results {
+    private static final class NoResults implements CommandProposer.Results {
         @Override
         public <R> R result(long logIndex, Class<R> type) {
             return type.cast(CommandApplier.NO_RESULT);

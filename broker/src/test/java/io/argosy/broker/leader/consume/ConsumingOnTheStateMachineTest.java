@@ -7,32 +7,32 @@ import io.argosy.broker.LeaderUnderTest;
 import io.argosy.broker.SingleNodeRaft;
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
-import io.argosy.broker.leader.core.Access;
+import io.argosy.broker.leader.core.CommandProposer;
+import io.argosy.broker.leader.core.LeaderMemoryBudget;
 import io.argosy.broker.leader.core.Leadership;
-import io.argosy.broker.leader.core.Proposals;
-import io.argosy.broker.leader.core.TopicUse;
-import io.argosy.broker.leader.core.WorkingMemory;
+import io.argosy.broker.leader.core.ResourceAuthorizer;
+import io.argosy.broker.leader.core.TopicAccessChecker;
 import io.argosy.broker.leader.leases.ConsumeConfig;
-import io.argosy.broker.leader.leases.ConsumeThread;
-import io.argosy.broker.leader.publish.SendTogether;
+import io.argosy.broker.leader.leases.ConsumeLoopThread;
+import io.argosy.broker.leader.publish.AtomicSendPublisher;
 import io.argosy.broker.leader.publish.WriteGate;
 import io.argosy.broker.leader.session.ClientLiveness;
 import io.argosy.broker.log.MessageLog;
-import io.argosy.broker.protocol.rocketmq.ProducerCalls;
+import io.argosy.broker.protocol.rocketmq.ProducerRpcMethods;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
 import io.argosy.broker.state.command.PublishBatch;
-import io.argosy.broker.state.command.RaiseLevel;
+import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.feature.Feature;
-import io.argosy.broker.state.filter.Filter;
-import io.argosy.broker.state.group.AppliedProgress;
-import io.argosy.broker.state.group.GroupViews;
+import io.argosy.broker.state.filter.MessageFilter;
+import io.argosy.broker.state.group.ConsumerGroupTable;
+import io.argosy.broker.state.group.ConsumerGroupViews;
 import io.argosy.broker.state.queue.QueueReader;
 import io.argosy.broker.state.store.InMemoryStateStore;
+import io.argosy.broker.state.topic.TopicCatalog;
 import io.argosy.broker.state.topic.TopicView;
-import io.argosy.broker.state.topic.Topics;
 import io.argosy.proto.v1.SendTogetherRequest;
 import io.argosy.proto.v1.SendTogetherResponse;
 import io.argosy.proto.v1.SettledMessage;
@@ -43,7 +43,7 @@ import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.Resource;
 import io.argosy.proto.v2.SystemProperties;
-import io.argosy.raft.Entry;
+import io.argosy.raft.LogEntry;
 import io.argosy.server.listener.ByteBudget;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -100,8 +100,10 @@ class ConsumingOnTheStateMachineTest {
         assertThat(replica.ack(messages.get(1).getSystemProperties().getReceiptHandle()))
                 .isEqualTo(Code.OK);
         assertThat(replica.ack(first.getSystemProperties().getReceiptHandle())).isEqualTo(Code.OK);
-        GroupViews.GroupView view = replica.applied.group("g").orElseThrow();
-        assertThat(view.queues().stream().mapToLong(GroupViews.QueueView::lag).sum())
+        ConsumerGroupViews.GroupView view = replica.applied.group("g").orElseThrow();
+        assertThat(view.queues().stream()
+                        .mapToLong(ConsumerGroupViews.QueueView::lag)
+                        .sum())
                 .isEqualTo(41);
     }
 
@@ -125,7 +127,7 @@ class ConsumingOnTheStateMachineTest {
 
     @Test
     void whatIsMadeOfAMessageIsStoredWithItsAcknowledgementOrNotAtAll() {
-        replica.propose(new RaiseLevel(1, Feature.LEVEL_KNOWN));
+        replica.propose(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         replica.propose(new CreateTopic(1, "topic", 1, Duration.ofDays(3)));
         replica.propose(new CreateTopic(1, "bills", 2, Duration.ofDays(3)));
         replica.propose(new CreateTopic(1, "parcels", 1, Duration.ofDays(3)));
@@ -161,44 +163,45 @@ class ConsumingOnTheStateMachineTest {
     private final class Replica implements Leadership, ClientLiveness {
 
         @Override
-        public Optional<Set<Filter>> filters(String group, String topic) {
+        public Optional<Set<MessageFilter>> filters(String group, String topic) {
             return Optional.empty();
         }
 
         private final InMemoryStateStore store;
         private final SingleNodeRaft raft;
         private final ReplicatedState state;
-        private final AppliedProgress applied;
-        private final Consuming consuming;
+        private final ConsumerGroupTable applied;
+        private final ConsumeService consuming;
         private final View view;
 
-        Replica(InMemoryStateStore store, List<Entry> log) {
+        Replica(InMemoryStateStore store, List<LogEntry> log) {
             this.store = store;
             state = ReplicatedState.of(store);
             applied = state.progress();
             raft = new SingleNodeRaft(state.machine(), log);
             view = new View(log.size() + 1, Optional.empty(), true);
-            consuming = Consuming.start(
-                    new Consuming.Parts(
+            consuming = ConsumeService.start(
+                    new ConsumeService.Dependencies(
                             raft,
-                            new Proposals(raft, state.machine()::result),
+                            new CommandProposer(raft, state.machine()::result),
                             this,
                             state.topics(),
-                            new TopicUse(state.topics(), Access.OPEN),
+                            new TopicAccessChecker(state.topics(), ResourceAuthorizer.OPEN),
                             applied,
                             this,
                             "127.0.0.1",
                             workers,
                             new ByteBudget(64 << 20, Integer.MAX_VALUE),
-                            new WorkingMemory(64 << 20),
-                            new Consuming.Attempts(() -> true, () -> true, () -> true, () -> true, Duration.ofDays(3)),
+                            new LeaderMemoryBudget(64 << 20),
+                            new ConsumeService.RetryFeatures(
+                                    () -> true, () -> true, () -> true, () -> true, Duration.ofDays(3)),
                             () -> true,
                             () -> true,
                             InstantSource.system()),
                     ConsumeConfig.DEFAULT,
                     state.queues(),
                     new QueueReader(new MessageLog(raft::log), state.topics()),
-                    new ConsumeThread("consume", System::nanoTime, failures::add));
+                    new ConsumeLoopThread("consume", System::nanoTime, failures::add));
         }
 
         void crash() {
@@ -208,7 +211,7 @@ class ConsumingOnTheStateMachineTest {
 
         void propose(Command command) {
             ByteBuffer payload = command.encode();
-            raft.propose(payload, Entry.crcOf(payload), result -> {});
+            raft.propose(payload, LogEntry.crcOf(payload), result -> {});
         }
 
         void publish(int queueId, int count) {
@@ -258,20 +261,20 @@ class ConsumingOnTheStateMachineTest {
                             .setTopic("topic")
                             .setReceiptHandle(handle))
                     .build();
-            Proposals proposals = new Proposals(raft, state.machine()::result);
-            SendTogether call = new SendTogether(
+            CommandProposer proposals = new CommandProposer(raft, state.machine()::result);
+            AtomicSendPublisher call = new AtomicSendPublisher(
                     proposals,
                     LeaderUnderTest.topicDoor(
                             proposals,
                             state.topics(),
-                            Topics.AutoCreate.DEFAULT,
+                            TopicCatalog.AutoCreate.DEFAULT,
                             WriteGate.OPEN,
                             InstantSource.system()),
                     state.features(),
                     consuming.inputs(),
                     InstantSource.system());
             Sink sink = new Sink();
-            ProducerCalls.sendTogether(call).handle(context(), request, sink);
+            ProducerRpcMethods.sendTogether(call).handle(context(), request, sink);
             return Sink.parse(
                     SendTogetherResponse.parser(), answered(sink).responses.get(0));
         }
@@ -293,7 +296,7 @@ class ConsumingOnTheStateMachineTest {
 
         long lag() {
             return applied.group("g").orElseThrow().queues().stream()
-                    .mapToLong(GroupViews.QueueView::lag)
+                    .mapToLong(ConsumerGroupViews.QueueView::lag)
                     .sum();
         }
 

@@ -4,15 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
-import io.argosy.broker.leader.core.WorkingMemory;
-import io.argosy.broker.leader.deadletter.DeadLetterCalls;
-import io.argosy.broker.state.command.ConfigureGroup;
+import io.argosy.broker.leader.core.LeaderMemoryBudget;
+import io.argosy.broker.leader.deadletter.DeadLetterOperations;
+import io.argosy.broker.state.command.ConfigureConsumerGroup;
+import io.argosy.broker.state.command.ConsumerGroupSettings;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
-import io.argosy.broker.state.command.GroupSettings;
+import io.argosy.broker.state.command.FullLogPolicy;
 import io.argosy.broker.state.command.TopicType;
-import io.argosy.broker.state.command.WhenFull;
-import io.argosy.broker.state.filter.Filter;
+import io.argosy.broker.state.filter.MessageFilter;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.ForwardMessageToDeadLetterQueueRequest;
 import io.argosy.proto.v2.ForwardMessageToDeadLetterQueueResponse;
@@ -34,8 +34,8 @@ import org.junit.jupiter.api.Test;
 /** What becomes of messages that always fail. */
 class DeadLettersTest extends ConsumersOfAGroup {
 
-    private static final DeadLetterCalls.RedriveOptions TO_ALL_GROUPS =
-            new DeadLetterCalls.RedriveOptions(false, DeadLetterCalls.Refusing.NONE);
+    private static final DeadLetterOperations.RedriveOptions TO_ALL_GROUPS =
+            new DeadLetterOperations.RedriveOptions(false, DeadLetterOperations.RedriveGuard.NONE);
 
     @Test
     void refusedAsOftenAsItMayBeAMessageBecomesADeadLetterAndSaysWhy() {
@@ -141,16 +141,16 @@ class DeadLettersTest extends ConsumersOfAGroup {
 
     @Test
     void failuresAreKeptAsFarAsThereIsMemory() {
-        WorkingMemory.Account texts = memory.of(WorkingMemory.Use.FAILURE_TEXTS);
+        LeaderMemoryBudget.Account texts = memory.of(LeaderMemoryBudget.Use.FAILURE_TEXTS);
         attempts(2, 1);
         publish(1);
         fail("x".repeat(200));
         assertThat(texts.bytes()).isGreaterThan(200);
         pass(2);
 
-        texts.takeAnyway(memory.maxBytes() / 2);
+        texts.forceTake(memory.maxBytes() / 2);
         fail("NoRoute");
-        texts.giveBack(memory.maxBytes() / 2);
+        texts.release(memory.maxBytes() / 2);
         pass(1);
 
         assertThat(saidByTheLetter()).containsEntry("DLQ_ATTEMPTS", "2").doesNotContainKey("DLQ_FAILURE");
@@ -242,8 +242,10 @@ class DeadLettersTest extends ConsumersOfAGroup {
         publish(1);
         receive(false);
         pass(11);
-        leader.commit(new ConfigureGroup(
-                1, "readers", new GroupSettings(Optional.of(1), Optional.empty(), Optional.empty(), Optional.empty())));
+        leader.commit(new ConfigureConsumerGroup(
+                1,
+                "readers",
+                new ConsumerGroupSettings(Optional.of(1), Optional.empty(), Optional.empty(), Optional.empty())));
         for (int attempt = 0; attempt < 3; attempt++) {
             Sink sink = new Sink();
             var request = ConsumingFixture.receive("readers");
@@ -376,14 +378,18 @@ class DeadLettersTest extends ConsumersOfAGroup {
         pass(11);
         assertThat(letters()).hasSize(5);
         leader.raft.refuseWith(new ProposeResult.Busy("disk full"));
-        List<DeadLetterCalls.Redriven> broken = redrive(Filter.ALL, 3);
+        List<DeadLetterOperations.RedriveResult> broken = redrive(MessageFilter.ALL, 3);
         failOver();
 
-        assertThat(redrive(Filter.ofTags("other"), 100)).containsExactly(new DeadLetterCalls.Redriven(true, 0, ""));
-        assertThat(redrive(Filter.ofTags("paid"), 3)).containsExactly(new DeadLetterCalls.Redriven(true, 3, ""));
+        assertThat(redrive(MessageFilter.ofTags("other"), 100))
+                .containsExactly(new DeadLetterOperations.RedriveResult(true, 0, ""));
+        assertThat(redrive(MessageFilter.ofTags("paid"), 3))
+                .containsExactly(new DeadLetterOperations.RedriveResult(true, 3, ""));
         failOver();
-        assertThat(redrive(Filter.ALL, 100)).containsExactly(new DeadLetterCalls.Redriven(true, 2, ""));
-        assertThat(redrive(Filter.ALL, 100)).containsExactly(new DeadLetterCalls.Redriven(true, 0, ""));
+        assertThat(redrive(MessageFilter.ALL, 100))
+                .containsExactly(new DeadLetterOperations.RedriveResult(true, 2, ""));
+        assertThat(redrive(MessageFilter.ALL, 100))
+                .containsExactly(new DeadLetterOperations.RedriveResult(true, 0, ""));
 
         assertThat(broken).allMatch(redriven -> redriven.moved() == 0);
         List<Message> again = receive(false).messages();
@@ -404,15 +410,18 @@ class DeadLettersTest extends ConsumersOfAGroup {
         pass(11);
         filters = Optional.of(Set.of());
 
-        assertThat(redrive(Filter.ofTags("other"), 100)).containsExactly(new DeadLetterCalls.Redriven(true, 0, ""));
-        assertThat(redrive(Filter.ofTags("paid"), 2)).containsExactly(new DeadLetterCalls.Redriven(true, 2, ""));
-        assertThat(redrive(Filter.ALL, 100)).containsExactly(new DeadLetterCalls.Redriven(true, 3, ""));
+        assertThat(redrive(MessageFilter.ofTags("other"), 100))
+                .containsExactly(new DeadLetterOperations.RedriveResult(true, 0, ""));
+        assertThat(redrive(MessageFilter.ofTags("paid"), 2))
+                .containsExactly(new DeadLetterOperations.RedriveResult(true, 2, ""));
+        assertThat(redrive(MessageFilter.ALL, 100))
+                .containsExactly(new DeadLetterOperations.RedriveResult(true, 3, ""));
     }
 
     /** To two message groups in turns, all in queue 0. */
     private void publishInOrder(int count) {
-        leader.commit(
-                new CreateTopic(1, "orders", 1, java.time.Duration.ofDays(3), WhenFull.DELETE_OLDEST, TopicType.FIFO));
+        leader.commit(new CreateTopic(
+                1, "orders", 1, java.time.Duration.ofDays(3), FullLogPolicy.DELETE_OLDEST, TopicType.FIFO));
         for (int i = 0; i < count; i++) {
             String group = i % 2 == 0 ? "even" : "odd";
             leader.send(SendMessageRequest.newBuilder()
@@ -456,9 +465,9 @@ class DeadLettersTest extends ConsumersOfAGroup {
                 .toList();
     }
 
-    private List<DeadLetterCalls.Letter> listed(Filter filter, long from) {
-        List<DeadLetterCalls.Page> pages = new ArrayList<>();
-        consuming.listLetters("g", filter, 0, from, pages::add);
+    private List<DeadLetterOperations.DeadLetterRef> listed(MessageFilter filter, long from) {
+        List<DeadLetterOperations.DeadLetterPage> pages = new ArrayList<>();
+        consuming.listDeadLetters("g", filter, 0, from, pages::add);
         loop.settle();
         return pages.get(0).letters();
     }
@@ -466,15 +475,15 @@ class DeadLettersTest extends ConsumersOfAGroup {
     @Test
     void messageGroupsComeBackInTheirOrder() {
         shuffledLetters();
-        List<DeadLetterCalls.Letter> letters = new ArrayList<>(listed(Filter.ALL, 0));
-        letters.sort(java.util.Comparator.comparing(DeadLetterCalls.Letter::originOffset));
-        List<DeadLetterCalls.Redriven> answers = new ArrayList<>();
+        List<DeadLetterOperations.DeadLetterRef> letters = new ArrayList<>(listed(MessageFilter.ALL, 0));
+        letters.sort(java.util.Comparator.comparing(DeadLetterOperations.DeadLetterRef::originOffset));
+        List<DeadLetterOperations.RedriveResult> answers = new ArrayList<>();
 
         consuming.redrive("g", letters, TO_ALL_GROUPS, answers::add);
         loop.settle();
 
-        assertThat(answers).containsExactly(new DeadLetterCalls.Redriven(true, 20, ""));
-        assertThat(listed(Filter.ALL, 0)).isEmpty();
+        assertThat(answers).containsExactly(new DeadLetterOperations.RedriveResult(true, 20, ""));
+        assertThat(listed(MessageFilter.ALL, 0)).isEmpty();
         List<String> again = bodies(receive(false).messages());
         for (String group : List.of("even", "odd")) {
             assertThat(again.stream().filter(body -> body.startsWith(group)))
@@ -487,7 +496,8 @@ class DeadLettersTest extends ConsumersOfAGroup {
     void theSameHoldsForThoseWhoDoNotListThem() {
         shuffledLetters();
 
-        assertThat(redrive(Filter.ALL, 100)).containsExactly(new DeadLetterCalls.Redriven(true, 20, ""));
+        assertThat(redrive(MessageFilter.ALL, 100))
+                .containsExactly(new DeadLetterOperations.RedriveResult(true, 20, ""));
 
         assertThat(bodies(receive(false).messages()).stream().filter(body -> body.startsWith("odd")))
                 .hasSize(10)
@@ -499,28 +509,32 @@ class DeadLettersTest extends ConsumersOfAGroup {
     void lettersStayIfTheOperatorMayNotWriteToTheirTopic() {
         shuffledLetters();
         // What a caller says of the letters does not count.
-        List<DeadLetterCalls.Letter> letters = listed(Filter.ALL, 0).stream()
-                .map(letter -> new DeadLetterCalls.Letter(letter.queueId(), letter.offset(), "own", 0, 0, ""))
+        List<DeadLetterOperations.DeadLetterRef> letters = listed(MessageFilter.ALL, 0).stream()
+                .map(letter ->
+                        new DeadLetterOperations.DeadLetterRef(letter.queueId(), letter.offset(), "own", 0, 0, ""))
                 .toList();
-        List<DeadLetterCalls.Redriven> answers = new ArrayList<>();
-        DeadLetterCalls.Refusing refusing =
+        List<DeadLetterOperations.RedriveResult> answers = new ArrayList<>();
+        DeadLetterOperations.RedriveGuard refusing =
                 topic -> topic.equals("own") ? Optional.empty() : Optional.of("no right to " + topic);
 
-        consuming.redrive("g", letters, new DeadLetterCalls.RedriveOptions(false, refusing), answers::add);
+        consuming.redrive("g", letters, new DeadLetterOperations.RedriveOptions(false, refusing), answers::add);
         loop.settle();
-        consuming.redrive("g", Filter.ALL, 100, new DeadLetterCalls.RedriveOptions(true, refusing), answers::add);
+        consuming.redrive(
+                "g", MessageFilter.ALL, 100, new DeadLetterOperations.RedriveOptions(true, refusing), answers::add);
         loop.settle();
 
-        assertThat(answers).hasSize(2).containsOnly(new DeadLetterCalls.Redriven(true, 0, "no right to orders"));
-        assertThat(listed(Filter.ALL, 0)).hasSize(20);
+        assertThat(answers)
+                .hasSize(2)
+                .containsOnly(new DeadLetterOperations.RedriveResult(true, 0, "no right to orders"));
+        assertThat(listed(MessageFilter.ALL, 0)).hasSize(20);
     }
 
     @Test
     void lettersOfADeletedTopicStay() {
         shuffledLetters();
-        List<DeadLetterCalls.Letter> letters = listed(Filter.ALL, 0);
+        List<DeadLetterOperations.DeadLetterRef> letters = listed(MessageFilter.ALL, 0);
         leader.commit(new DeleteTopic(1, "orders"));
-        List<DeadLetterCalls.Redriven> answers = new ArrayList<>();
+        List<DeadLetterOperations.RedriveResult> answers = new ArrayList<>();
 
         consuming.redrive("g", letters, TO_ALL_GROUPS, answers::add);
         loop.settle();
@@ -530,7 +544,7 @@ class DeadLettersTest extends ConsumersOfAGroup {
             assertThat(answer.problem())
                     .contains("topic orders", "no longer exists", "\"DLQ_ORIGIN_TOPIC <> 'orders'\"");
         });
-        assertThat(listed(Filter.ALL, 0)).hasSize(20);
+        assertThat(listed(MessageFilter.ALL, 0)).hasSize(20);
     }
 
     @Test
@@ -540,16 +554,16 @@ class DeadLettersTest extends ConsumersOfAGroup {
         receive(false);
         pass(11);
 
-        assertThat(listed(Filter.ofSql("number > 2"), 0))
-                .extracting(DeadLetterCalls.Letter::originOffset)
+        assertThat(listed(MessageFilter.ofSql("number > 2"), 0))
+                .extracting(DeadLetterOperations.DeadLetterRef::originOffset)
                 .containsExactlyInAnyOrder(3L, 4L);
-        assertThat(listed(Filter.ofTags("other"), 0)).isEmpty();
-        assertThat(listed(Filter.ALL, 3)).hasSize(2);
+        assertThat(listed(MessageFilter.ofTags("other"), 0)).isEmpty();
+        assertThat(listed(MessageFilter.ALL, 3)).hasSize(2);
     }
 
-    private DeadLetterCalls.Buried bury(int queueId, long offset) {
-        List<DeadLetterCalls.Buried> answers = new ArrayList<>();
-        consuming.bury("g", "orders", queueId, offset, answers::add);
+    private DeadLetterOperations.MoveResult bury(int queueId, long offset) {
+        List<DeadLetterOperations.MoveResult> answers = new ArrayList<>();
+        consuming.deadLetter("g", "orders", queueId, offset, answers::add);
         loop.settle();
         assertThat(answers).hasSize(1);
         return answers.get(0);
@@ -564,9 +578,9 @@ class DeadLettersTest extends ConsumersOfAGroup {
         Sink waiting = receiveOne();
         assertThat(waiting.answered()).isFalse();
 
-        DeadLetterCalls.Buried buried = bury(0, 0);
+        DeadLetterOperations.MoveResult buried = bury(0, 0);
 
-        assertThat(buried.outcome()).isEqualTo(DeadLetterCalls.Burial.DONE);
+        assertThat(buried.outcome()).isEqualTo(DeadLetterOperations.MoveStatus.DONE);
         assertThat(buried.clientId()).isEqualTo("c");
         assertThat(buried.messageId()).isEqualTo("M0");
         assertThat(buried.messageGroup()).isEqualTo("even");
@@ -585,13 +599,13 @@ class DeadLettersTest extends ConsumersOfAGroup {
         publishInOrder(6);
         receiveOne();
 
-        DeadLetterCalls.Buried buried = bury(0, 2);
+        DeadLetterOperations.MoveResult buried = bury(0, 2);
 
-        assertThat(buried.outcome()).isEqualTo(DeadLetterCalls.Burial.DONE);
+        assertThat(buried.outcome()).isEqualTo(DeadLetterOperations.MoveStatus.DONE);
         assertThat(buried.clientId()).isEmpty();
         assertThat(buried.heldOffset()).hasValue(0);
         assertThat(buried.heldBy()).isEqualTo("c");
-        assertThat(bury(0, 2).outcome()).isEqualTo(DeadLetterCalls.Burial.REFUSED);
+        assertThat(bury(0, 2).outcome()).isEqualTo(DeadLetterOperations.MoveStatus.REFUSED);
         assertThat(letters()).hasSize(1);
     }
 
@@ -606,8 +620,8 @@ class DeadLettersTest extends ConsumersOfAGroup {
         assertThat(letters()).isEmpty();
     }
 
-    private List<DeadLetterCalls.Redriven> redrive(Filter filter, int max) {
-        List<DeadLetterCalls.Redriven> answers = new ArrayList<>();
+    private List<DeadLetterOperations.RedriveResult> redrive(MessageFilter filter, int max) {
+        List<DeadLetterOperations.RedriveResult> answers = new ArrayList<>();
         consuming.redrive("g", filter, max, TO_ALL_GROUPS, answers::add);
         loop.settle();
         pass(3);
@@ -617,15 +631,16 @@ class DeadLettersTest extends ConsumersOfAGroup {
     @Test
     void whoWaitsGetsMessagesSoonAfterAPause() {
         publish(1);
-        GroupSettings none = new GroupSettings(Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty());
-        leader.commit(new ConfigureGroup(
+        ConsumerGroupSettings none =
+                new ConsumerGroupSettings(Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty());
+        leader.commit(new ConfigureConsumerGroup(
                 1,
                 "g",
-                new GroupSettings(
+                new ConsumerGroupSettings(
                         none.attempts(),
                         none.delays(),
                         none.start(),
-                        Optional.of(new GroupSettings.Pause(loop.millis() + 2500, "")))));
+                        Optional.of(new ConsumerGroupSettings.Pause(loop.millis() + 2500, "")))));
         Sink waiting = receive(false);
         pass(2);
         assertThat(waiting.answered()).isFalse();
@@ -637,14 +652,14 @@ class DeadLettersTest extends ConsumersOfAGroup {
     void aPausedGroupGetsNothingUntilItsTime() {
         publish(1);
         long untilMillis = loop.millis() + 60_000;
-        leader.commit(new ConfigureGroup(
+        leader.commit(new ConfigureConsumerGroup(
                 1,
                 "g",
-                new GroupSettings(
+                new ConsumerGroupSettings(
                         Optional.empty(),
                         Optional.empty(),
                         Optional.empty(),
-                        Optional.of(new GroupSettings.Pause(untilMillis, "a bad release")))));
+                        Optional.of(new ConsumerGroupSettings.Pause(untilMillis, "a bad release")))));
         Sink paused = receive(false);
         pass(6);
         assertThat(paused.receiveText()).contains("paused until", "a bad release");
@@ -655,13 +670,13 @@ class DeadLettersTest extends ConsumersOfAGroup {
     @Test
     void aGroupThatBeganAtTheEndMissesNothingInOtherQueuesWhenTheLeaderChanges() {
         publish(1);
-        leader.commit(new ConfigureGroup(
+        leader.commit(new ConfigureConsumerGroup(
                 1,
                 "g",
-                new GroupSettings(
+                new ConsumerGroupSettings(
                         Optional.empty(),
                         Optional.empty(),
-                        Optional.of(GroupSettings.Start.LATEST),
+                        Optional.of(ConsumerGroupSettings.StartPosition.LATEST),
                         Optional.empty())));
         Sink waiting = receive(false);
         assertThat(waiting.answered()).isFalse();
@@ -677,13 +692,13 @@ class DeadLettersTest extends ConsumersOfAGroup {
     @Test
     void aGroupHasBegunAtTheEndOnceAConsumerHasAnAnswerThoughTheLeaderDiesAtOnce() {
         publish(1);
-        leader.commit(new ConfigureGroup(
+        leader.commit(new ConfigureConsumerGroup(
                 1,
                 "g",
-                new GroupSettings(
+                new ConsumerGroupSettings(
                         Optional.empty(),
                         Optional.empty(),
-                        Optional.of(GroupSettings.Start.LATEST),
+                        Optional.of(ConsumerGroupSettings.StartPosition.LATEST),
                         Optional.empty())));
         Sink waiting = receive(false);
         publish(1);

@@ -4,15 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
-import io.argosy.broker.leader.core.WorkingMemory;
-import io.argosy.broker.leader.leases.Outage;
-import io.argosy.broker.leader.leases.Subscription;
-import io.argosy.broker.state.command.ConfigureGroup;
+import io.argosy.broker.leader.core.LeaderMemoryBudget;
+import io.argosy.broker.leader.leases.FailureBackoff;
+import io.argosy.broker.leader.leases.SubscriptionDispatcher;
+import io.argosy.broker.state.command.ConfigureConsumerGroup;
+import io.argosy.broker.state.command.ConsumerGroupSettings;
+import io.argosy.broker.state.command.ConsumerGroupSettings.AllFailPolicy;
 import io.argosy.broker.state.command.CreateTopic;
-import io.argosy.broker.state.command.GroupSettings;
-import io.argosy.broker.state.command.GroupSettings.IfAllFail;
+import io.argosy.broker.state.command.FullLogPolicy;
 import io.argosy.broker.state.command.TopicType;
-import io.argosy.broker.state.command.WhenFull;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.MessageType;
@@ -121,12 +121,12 @@ class EverythingFailsTest extends ConsumersOfAGroup {
         assertThat(reached.getAsBoolean()).as("within %d s", secondsMax).isTrue();
     }
 
-    private Optional<Outage.Waiting> waiting() {
-        return consuming.waiting("g", 1);
+    private Optional<FailureBackoff.BackoffStatus> waiting() {
+        return consuming.backoff("g", 1);
     }
 
-    private void ifAllFail(IfAllFail what) {
-        leader.commit(new ConfigureGroup(1, "g", GroupSettings.NONE.ifAllFail(Optional.of(what))));
+    private void ifAllFail(AllFailPolicy what) {
+        leader.commit(new ConfigureConsumerGroup(1, "g", ConsumerGroupSettings.NONE.ifAllFail(Optional.of(what))));
     }
 
     @ParameterizedTest
@@ -170,7 +170,7 @@ class EverythingFailsTest extends ConsumersOfAGroup {
     /** In a topic that keeps order, each message has a message group of its own. */
     private void send(TopicType type, int from, int to) {
         if (leader.topics.topic("orders").isEmpty()) {
-            leader.commit(new CreateTopic(1, "orders", 1, Duration.ofDays(3), WhenFull.DELETE_OLDEST, type));
+            leader.commit(new CreateTopic(1, "orders", 1, Duration.ofDays(3), FullLogPolicy.DELETE_OLDEST, type));
         }
         for (int number = from; number < to; number++) {
             send(type, number, "paid", "of-" + number);
@@ -245,20 +245,20 @@ class EverythingFailsTest extends ConsumersOfAGroup {
     @ParameterizedTest
     @CsvSource({"NORMAL,*", "NORMAL,paid", "FIFO,*"})
     void aGroupThatHoldsAllItMayTriesNewMessagesLessAndLessOften(TopicType type, String tags) {
-        WorkingMemory.Account ofOthers = memory.of(WorkingMemory.Use.HELD_MESSAGES);
-        ofOthers.takeAnyway(memory.maxBytes() / 2);
+        LeaderMemoryBudget.Account ofOthers = memory.of(LeaderMemoryBudget.Use.HELD_MESSAGES);
+        ofOthers.forceTake(memory.maxBytes() / 2);
         send(type, 0, 300);
         new Program("c", true).tags = tags;
         run(2_400, 2);
         assertThat(waiting()).isPresent();
         assertThat(got.stream().map(EverythingFailsTest::number).distinct())
-                .hasSizeBetween(Subscription.HELD_ALWAYS + 1, Subscription.HELD_ALWAYS + 200);
+                .hasSizeBetween(SubscriptionDispatcher.IN_FLIGHT_MIN + 1, SubscriptionDispatcher.IN_FLIGHT_MIN + 200);
 
         send(type, 300, 310);
         works = number -> number >= 300;
 
         runUntil(() -> !done.isEmpty(), 70);
-        ofOthers.giveBack(memory.maxBytes() / 2);
+        ofOthers.release(memory.maxBytes() / 2);
     }
 
     @ParameterizedTest
@@ -325,7 +325,7 @@ class EverythingFailsTest extends ConsumersOfAGroup {
     void aGroupWithAttemptsOfItsOwnWaitsOnlyIfItIsToldTo(boolean told) {
         attempts(3, 20);
         if (told) {
-            ifAllFail(IfAllFail.WAIT);
+            ifAllFail(AllFailPolicy.WAIT);
         }
         publish(10);
         new Program("c", true);
@@ -343,11 +343,11 @@ class EverythingFailsTest extends ConsumersOfAGroup {
         run(100);
         assertThat(waiting()).isPresent();
 
-        ifAllFail(IfAllFail.GO_ON);
+        ifAllFail(AllFailPolicy.GO_ON);
 
         runUntil(() -> letters().size() == 10, 17 * 11);
         assertThat(waiting()).isEmpty();
-        ifAllFail(IfAllFail.DEFAULT);
+        ifAllFail(AllFailPolicy.DEFAULT);
         assertThat(leader.progress.settings("g").ifAllFail()).isEmpty();
     }
 
@@ -364,7 +364,7 @@ class EverythingFailsTest extends ConsumersOfAGroup {
     @Test
     void theNextLeaderBeginsToCountAgainAndKeepsTheSetting() {
         attempts(10, 10);
-        ifAllFail(IfAllFail.WAIT);
+        ifAllFail(AllFailPolicy.WAIT);
         publish(10);
         new Program("c", true);
         run(300);
@@ -384,7 +384,7 @@ class EverythingFailsTest extends ConsumersOfAGroup {
         run(100);
         programs.clear();
 
-        consuming.seek("g", 1, Consuming.Move.SEEK, Map.of(1, 0L), outcome -> {});
+        consuming.seek("g", 1, ConsumeService.ResetMode.SEEK, Map.of(1, 0L), outcome -> {});
         pass(10);
 
         assertThat(receive(true).messages()).hasSize(1);

@@ -3,13 +3,13 @@ package io.argosy.broker.leader.consume;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
-import io.argosy.broker.leader.retention.DeletedUnread;
-import io.argosy.broker.leader.retention.LogRoom;
-import io.argosy.broker.leader.retention.Retention;
+import io.argosy.broker.leader.retention.LogCapacity;
+import io.argosy.broker.leader.retention.LogRetention;
 import io.argosy.broker.leader.retention.RetentionConfig;
-import io.argosy.broker.state.command.ConfigureGroup;
+import io.argosy.broker.leader.retention.UnreadDeletionMonitor;
+import io.argosy.broker.state.command.ConfigureConsumerGroup;
+import io.argosy.broker.state.command.ConsumerGroupSettings;
 import io.argosy.broker.state.command.CreateTopic;
-import io.argosy.broker.state.command.GroupSettings;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.PublishBatch.ClientHash;
 import io.argosy.proto.v2.Code;
@@ -26,20 +26,20 @@ class ExpiringTest extends ConsumersOfAGroup {
     private static final int FILLER_BYTES = 1000;
     private static final int LOG_BYTES_MAX = 100 * FILLER_BYTES;
 
-    private Retention retention = retention();
+    private LogRetention retention = retention();
 
-    private Retention retention() {
-        return new Retention(
+    private LogRetention retention() {
+        return new LogRetention(
                 leader.raft,
                 leader.messageLog,
                 leader.state,
                 leader.proposals,
                 List::of,
                 group -> false,
-                new DeletedUnread(leader.progress, leader.topics, leader.queues::trims, loop::nanoTime),
+                new UnreadDeletionMonitor(leader.progress, leader.topics, leader.queues::trims, loop::nanoTime),
                 consuming::expire,
                 leader.keeping(),
-                RetentionConfig.of(LogRoom.fixed(LOG_BYTES_MAX), 10 * FILLER_BYTES),
+                RetentionConfig.of(LogCapacity.fixed(LOG_BYTES_MAX), 10 * FILLER_BYTES),
                 loop);
     }
 
@@ -114,7 +114,7 @@ class ExpiringTest extends ConsumersOfAGroup {
 
         assertThat(deletedBelow()).isEqualTo(10);
         assertThat(letterIds()).hasSize(10).doesNotHaveDuplicates();
-        assertThat(consuming.term().rooms()).as("forgotten again").isEmpty();
+        assertThat(consuming.term().subscriptions()).as("forgotten again").isEmpty();
     }
 
     @Test
@@ -135,7 +135,7 @@ class ExpiringTest extends ConsumersOfAGroup {
 
         assertThat(deletedBelow()).isEqualTo(10);
         assertThat(letterIds()).hasSize(10).doesNotHaveDuplicates();
-        assertThat(consuming.term().rooms()).as("forgotten again").isEmpty();
+        assertThat(consuming.term().subscriptions()).as("forgotten again").isEmpty();
     }
 
     @Test
@@ -232,14 +232,14 @@ class ExpiringTest extends ConsumersOfAGroup {
         publish(2);
         receive(false);
         pass(11);
-        leader.commit(new ConfigureGroup(
+        leader.commit(new ConfigureConsumerGroup(
                 1,
                 "g",
-                new GroupSettings(
+                new ConsumerGroupSettings(
                         Optional.empty(),
                         Optional.empty(),
                         Optional.empty(),
-                        Optional.of(new GroupSettings.Pause(loop.millis() + 3_600_000, "a bad release")))));
+                        Optional.of(new ConsumerGroupSettings.Pause(loop.millis() + 3_600_000, "a bad release")))));
         fill();
 
         check();

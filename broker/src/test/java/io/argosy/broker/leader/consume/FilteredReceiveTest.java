@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.Duration;
 import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
-import io.argosy.broker.state.filter.Filter;
+import io.argosy.broker.state.filter.MessageFilter;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.FilterExpression;
 import io.argosy.proto.v2.FilterType;
@@ -101,7 +101,7 @@ class FilteredReceiveTest {
 
     @Test
     void differentFiltersInOneGroupLoseNothing() {
-        f.audience = Optional.of(Set.of(Filter.ofTags("b")));
+        f.audience = Optional.of(Set.of(MessageFilter.ofTags("b")));
         f.publish(0, 1, "a");
         f.publish(0, 1, "b");
         Sink first = f.call("c1", tagged("a"));
@@ -121,7 +121,7 @@ class FilteredReceiveTest {
     /** It may be millions of runs between two messages that somebody wants. */
     @Test
     void aFilterThatEndsAcknowledgesNothingAgain() {
-        f.audience = Optional.of(Set.of(Filter.ofTags("a"), Filter.ofTags("b")));
+        f.audience = Optional.of(Set.of(MessageFilter.ofTags("a"), MessageFilter.ofTags("b")));
         for (int i = 0; i < 10; i++) {
             f.publish(0, 1, "a");
             f.publish(0, 1, "b");
@@ -137,7 +137,7 @@ class FilteredReceiveTest {
         }
         int before = f.raft.entries.size();
 
-        f.audience = Optional.of(Set.of(Filter.ofTags("a")));
+        f.audience = Optional.of(Set.of(MessageFilter.ofTags("a")));
         f.clientGone("c2");
         f.pass(20_000);
 
@@ -147,7 +147,7 @@ class FilteredReceiveTest {
 
     @Test
     void whatALivingClientMayWantWaitsForIt() {
-        f.audience = Optional.of(Set.of(Filter.ofTags("b")));
+        f.audience = Optional.of(Set.of(MessageFilter.ofTags("b")));
         f.publish(0, 1, "b");
         f.publish(0, 1, "a");
 
@@ -187,7 +187,7 @@ class FilteredReceiveTest {
         f.publish(0, 3, "a");
         f.call("old", tagged("a"));
         f.clientGone("old");
-        f.audience = Optional.of(Set.of(Filter.ofTags("a || b")));
+        f.audience = Optional.of(Set.of(MessageFilter.ofTags("a || b")));
         f.pass(10_000);
 
         assertThat(f.call("new", tagged("a || b")).ids()).containsExactly("M0-0", "M0-1", "M0-2");
@@ -248,7 +248,7 @@ class FilteredReceiveTest {
         Set<String> expected = new HashSet<>();
         Set<String> acknowledged = new HashSet<>();
         int[] published = new int[3];
-        f.audience = Optional.of(Set.of(Filter.ofTags("a"), Filter.ofTags("b || a")));
+        f.audience = Optional.of(Set.of(MessageFilter.ofTags("a"), MessageFilter.ofTags("b || a")));
         for (int step = 0; step < 300; step++) {
             int queue = random.nextInt(3);
             int choice = random.nextInt(10);

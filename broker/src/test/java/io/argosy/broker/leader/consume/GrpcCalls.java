@@ -1,6 +1,6 @@
 package io.argosy.broker.leader.consume;
 
-import io.argosy.broker.protocol.rocketmq.LeaderCall;
+import io.argosy.broker.protocol.rocketmq.LeaderRpcHandler;
 import io.argosy.broker.protocol.rocketmq.LeaseHandlers;
 import io.argosy.broker.protocol.rocketmq.PullHandlers;
 import io.argosy.broker.state.message.DeliveryEncoder;
@@ -14,57 +14,58 @@ import io.argosy.proto.v2.QueryOffsetRequest;
 import io.argosy.proto.v2.ReceiveMessageRequest;
 import io.argosy.proto.v2.UpdateOffsetRequest;
 
-/** The gRPC methods of consumers, served through the protocol handlers by a {@link Consuming} under test. */
+/** The gRPC methods of consumers, served through the protocol handlers by a {@link ConsumeService} under test. */
 final class GrpcCalls {
 
     private GrpcCalls() {}
 
-    static LeaderCall receiveMessage(Consuming consuming) {
-        return LeaderCall.reading(ReceiveMessageRequest.parser(), leases(consuming)::receive);
+    static LeaderRpcHandler receiveMessage(ConsumeService consuming) {
+        return LeaderRpcHandler.reading(ReceiveMessageRequest.parser(), leases(consuming)::receive);
     }
 
-    static LeaderCall ackMessage(Consuming consuming) {
-        return LeaderCall.reading(AckMessageRequest.parser(), leases(consuming)::ack);
+    static LeaderRpcHandler ackMessage(ConsumeService consuming) {
+        return LeaderRpcHandler.reading(AckMessageRequest.parser(), leases(consuming)::ack);
     }
 
-    static LeaderCall renewLeases(Consuming consuming) {
-        return LeaderCall.reading(RenewLeasesRequest.parser(), leases(consuming)::renew);
+    static LeaderRpcHandler renewLeases(ConsumeService consuming) {
+        return LeaderRpcHandler.reading(RenewLeasesRequest.parser(), leases(consuming)::renew);
     }
 
-    static LeaderCall changeInvisibleDuration(Consuming consuming) {
-        return LeaderCall.reading(ChangeInvisibleDurationRequest.parser(), leases(consuming)::changeInvisibleDuration);
+    static LeaderRpcHandler changeInvisibleDuration(ConsumeService consuming) {
+        return LeaderRpcHandler.reading(
+                ChangeInvisibleDurationRequest.parser(), leases(consuming)::changeInvisibleDuration);
     }
 
-    static LeaderCall forwardToDeadLetters(Consuming consuming) {
-        return LeaderCall.reading(ForwardMessageToDeadLetterQueueRequest.parser(), leases(consuming)::deadLetter);
+    static LeaderRpcHandler forwardToDeadLetters(ConsumeService consuming) {
+        return LeaderRpcHandler.reading(ForwardMessageToDeadLetterQueueRequest.parser(), leases(consuming)::deadLetter);
     }
 
-    static LeaderCall pullMessage(Consuming consuming) {
-        return LeaderCall.reading(PullMessageRequest.parser(), pulls(consuming)::pull);
+    static LeaderRpcHandler pullMessage(ConsumeService consuming) {
+        return LeaderRpcHandler.reading(PullMessageRequest.parser(), pulls(consuming)::pull);
     }
 
-    static LeaderCall updateOffset(Consuming consuming) {
-        return LeaderCall.reading(UpdateOffsetRequest.parser(), pulls(consuming)::updateOffset);
+    static LeaderRpcHandler updateOffset(ConsumeService consuming) {
+        return LeaderRpcHandler.reading(UpdateOffsetRequest.parser(), pulls(consuming)::updateOffset);
     }
 
-    static LeaderCall getOffset(Consuming consuming) {
-        return LeaderCall.reading(GetOffsetRequest.parser(), pulls(consuming)::getOffset);
+    static LeaderRpcHandler getOffset(ConsumeService consuming) {
+        return LeaderRpcHandler.reading(GetOffsetRequest.parser(), pulls(consuming)::getOffset);
     }
 
-    static LeaderCall queryOffset(Consuming consuming) {
-        return LeaderCall.reading(QueryOffsetRequest.parser(), pulls(consuming)::queryOffset);
+    static LeaderRpcHandler queryOffset(ConsumeService consuming) {
+        return LeaderRpcHandler.reading(QueryOffsetRequest.parser(), pulls(consuming)::queryOffset);
     }
 
-    private static LeaseHandlers leases(Consuming consuming) {
+    private static LeaseHandlers leases(ConsumeService consuming) {
         return new LeaseHandlers(
                 consuming.leases(), encoder(consuming), consuming.parts().clock());
     }
 
-    private static PullHandlers pulls(Consuming consuming) {
+    private static PullHandlers pulls(ConsumeService consuming) {
         return new PullHandlers(consuming.reads(), consuming.offsets(), encoder(consuming));
     }
 
-    private static DeliveryEncoder encoder(Consuming consuming) {
+    private static DeliveryEncoder encoder(ConsumeService consuming) {
         return new DeliveryEncoder(consuming.parts().brokerGroup());
     }
 }

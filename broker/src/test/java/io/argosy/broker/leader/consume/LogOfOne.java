@@ -7,8 +7,8 @@ import io.argosy.broker.state.group.ConsumeCommand;
 import io.argosy.broker.state.group.MapStore;
 import io.argosy.broker.state.store.CommandApplier;
 import io.argosy.broker.state.store.StateStore;
-import io.argosy.raft.Entry;
 import io.argosy.raft.EntryType;
+import io.argosy.raft.LogEntry;
 import io.argosy.raft.ProposeResult;
 import io.argosy.raft.RaftStatus;
 import io.argosy.raft.ReplicaId;
@@ -94,7 +94,7 @@ final class LogOfOne extends LoneRaft implements Leadership {
 
     @Override
     public void propose(ByteBuffer payload, int payloadCrc, Consumer<ProposeResult> listener) {
-        if (payloadCrc != Entry.crcOf(payload)) {
+        if (payloadCrc != LogEntry.crcOf(payload)) {
             throw new AssertionError("wrong checksum");
         }
         switch (mode) {
@@ -118,7 +118,7 @@ final class LogOfOne extends LoneRaft implements Leadership {
                         ? new ConsumeCommand(Command.timestampMillisOf(payload), List.of(), List.of())
                         : ConsumeCommand.decode(payload));
         long index = entries.size();
-        Entry entry = Entry.of(index, view.term(), EntryType.COMMAND, payload);
+        LogEntry entry = LogEntry.of(index, view.term(), EntryType.COMMAND, payload);
         StateStore.Batch batch = store.newBatch();
         applier.sequence(entry, entry.payload(), Command.timestampMillisOf(payload));
         applier.index(batch);

@@ -225,7 +225,7 @@ class LostResponsesTest {
         assertThat(f.answerBytes.take(mostBytes)).isTrue();
         Sink part = f.call(ours(), receive(0, "a"));
         assertThat(part.ids()).hasSizeBetween(1, 3);
-        f.answerBytes.giveBack(mostBytes);
+        f.answerBytes.release(mostBytes);
         for (int i = 0; i < part.ids().size(); i++) {
             f.acked("g", part.handle(i));
         }

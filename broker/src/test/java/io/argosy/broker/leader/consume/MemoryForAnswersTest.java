@@ -20,7 +20,7 @@ final class MemoryForAnswersTest {
 
     /** Leaves so much of the memory. */
     private void leave(long bytes) {
-        f.answerBytes.takeAnyway(f.answerBytes.max() - f.answerBytes.taken() - bytes);
+        f.answerBytes.forceTake(f.answerBytes.max() - f.answerBytes.taken() - bytes);
     }
 
     @Test
@@ -56,7 +56,7 @@ final class MemoryForAnswersTest {
         f.pass(1_000);
         assertThat(waiting.answered()).isFalse();
 
-        f.answerBytes.giveBack(f.answerBytes.max() / 2);
+        f.answerBytes.release(f.answerBytes.max() / 2);
         f.loop.settle();
 
         assertThat(waiting.ids()).containsExactly("M0-0");
@@ -72,7 +72,7 @@ final class MemoryForAnswersTest {
         f.pass(5_000);
         assertThat(waiting.receiveCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
 
-        f.answerBytes.giveBack(f.answerBytes.taken());
+        f.answerBytes.release(f.answerBytes.taken());
         Sink next = f.call("c2", receive("g"));
         assertThat(next.ids()).containsExactly("M0-0");
         assertThat(next.attempt(0)).isEqualTo(1);
@@ -99,7 +99,7 @@ final class MemoryForAnswersTest {
         waiting.cancel();
         f.loop.settle();
 
-        f.answerBytes.giveBack(f.answerBytes.taken());
+        f.answerBytes.release(f.answerBytes.taken());
         f.loop.settle();
 
         assertThat(f.answerBytes.taken()).isZero();
@@ -113,7 +113,7 @@ final class MemoryForAnswersTest {
         Sink waiting = f.call("c1", receive("g"));
 
         f.changeLeader();
-        f.answerBytes.giveBack(f.answerBytes.taken());
+        f.answerBytes.release(f.answerBytes.taken());
         f.loop.settle();
 
         assertThat(waiting.notLeader).isTrue();
@@ -128,7 +128,7 @@ final class MemoryForAnswersTest {
         Sink late = f.pull(0, 0);
         assertThat(waiting.answered()).isFalse();
 
-        f.answerBytes.giveBack(f.answerBytes.max() / 2);
+        f.answerBytes.release(f.answerBytes.max() / 2);
         f.loop.settle();
 
         assertThat(waiting.pullResponses())

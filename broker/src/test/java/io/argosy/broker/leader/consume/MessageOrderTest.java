@@ -6,11 +6,11 @@ import com.google.protobuf.ByteString;
 import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
 import io.argosy.broker.state.command.ConfigureTopic;
 import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.command.FullLogPolicy;
 import io.argosy.broker.state.command.TopicPermission;
 import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.state.command.TrimLog;
-import io.argosy.broker.state.command.WhenFull;
 import io.argosy.proto.v2.AckMessageEntry;
 import io.argosy.proto.v2.AckMessageRequest;
 import io.argosy.proto.v2.Code;
@@ -40,7 +40,8 @@ class MessageOrderTest extends ConsumersOfAGroup {
     private final Map<String, Integer> sent = new HashMap<>();
 
     private void createTopic(int queues) {
-        leader.commit(new CreateTopic(1, "orders", queues, Duration.ofDays(3), WhenFull.DELETE_OLDEST, TopicType.FIFO));
+        leader.commit(
+                new CreateTopic(1, "orders", queues, Duration.ofDays(3), FullLogPolicy.DELETE_OLDEST, TopicType.FIFO));
     }
 
     private void alter(int queues, TopicType type, TopicPermission permission) {

@@ -6,14 +6,14 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Duration;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.UnknownFieldSet;
-import io.argosy.broker.leader.consume.Consuming.Move;
+import io.argosy.broker.leader.consume.ConsumeService.ResetMode;
 import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
-import io.argosy.broker.protocol.rocketmq.LeaderCall;
-import io.argosy.broker.state.command.ConfigureGroup;
-import io.argosy.broker.state.command.GroupSettings;
-import io.argosy.broker.state.command.GroupSettings.Pause;
-import io.argosy.broker.state.command.GroupSettings.Start;
-import io.argosy.broker.state.group.GroupViews.QueueView;
+import io.argosy.broker.protocol.rocketmq.LeaderRpcHandler;
+import io.argosy.broker.state.command.ConfigureConsumerGroup;
+import io.argosy.broker.state.command.ConsumerGroupSettings;
+import io.argosy.broker.state.command.ConsumerGroupSettings.Pause;
+import io.argosy.broker.state.command.ConsumerGroupSettings.StartPosition;
+import io.argosy.broker.state.group.ConsumerGroupViews.QueueView;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.GetOffsetRequest;
 import io.argosy.proto.v2.GetOffsetResponse;
@@ -22,7 +22,7 @@ import io.argosy.proto.v2.PullMessageResponse;
 import io.argosy.proto.v2.Resource;
 import io.argosy.proto.v2.UpdateOffsetRequest;
 import io.argosy.proto.v2.UpdateOffsetResponse;
-import io.argosy.wire.protocol.ClientMethod;
+import io.argosy.wire.protocol.ClientRpcMethod;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -51,7 +51,7 @@ class OffsetConsumingTest {
 
     private final ConsumingFixture leader = new ConsumingFixture();
 
-    private Sink call(Protocol protocol, LeaderCall handler, ClientMethod method, MessageLite request) {
+    private Sink call(Protocol protocol, LeaderRpcHandler handler, ClientRpcMethod method, MessageLite request) {
         Sink sink = new Sink(method, ByteString.EMPTY);
         handler.handle(leader.client("c"), request.toByteString().concat(protocol.marker), sink);
         leader.loop.settle();
@@ -62,7 +62,7 @@ class OffsetConsumingTest {
         return call(
                 protocol,
                 GrpcCalls.pullMessage(leader.consuming),
-                ClientMethod.PULL_MESSAGE,
+                ClientRpcMethod.PULL_MESSAGE,
                 PullMessageRequest.newBuilder()
                         .setGroup(GROUP)
                         .setMessageQueue(ConsumingFixture.queue(0))
@@ -84,7 +84,7 @@ class OffsetConsumingTest {
         Sink sink = call(
                 protocol,
                 GrpcCalls.updateOffset(leader.consuming),
-                ClientMethod.UPDATE_OFFSET,
+                ClientRpcMethod.UPDATE_OFFSET,
                 UpdateOffsetRequest.newBuilder()
                         .setGroup(GROUP)
                         .setMessageQueue(ConsumingFixture.queue(queueId))
@@ -100,7 +100,7 @@ class OffsetConsumingTest {
         Sink sink = call(
                 protocol,
                 GrpcCalls.getOffset(leader.consuming),
-                ClientMethod.GET_OFFSET,
+                ClientRpcMethod.GET_OFFSET,
                 GetOffsetRequest.newBuilder()
                         .setGroup(GROUP)
                         .setMessageQueue(ConsumingFixture.queue(queueId))
@@ -110,18 +110,18 @@ class OffsetConsumingTest {
         return response.getStatus().getCode() == Code.OK ? OptionalLong.of(response.getOffset()) : OptionalLong.empty();
     }
 
-    private void configure(Optional<Start> start, Optional<Pause> pause) {
-        GroupSettings settings = new GroupSettings(Optional.empty(), Optional.empty(), start, pause);
+    private void configure(Optional<StartPosition> start, Optional<Pause> pause) {
+        ConsumerGroupSettings settings = new ConsumerGroupSettings(Optional.empty(), Optional.empty(), start, pause);
         leader.consuming
                 .parts()
                 .proposals()
                 .propose(
-                        new ConfigureGroup(leader.loop.millis(), "g", settings),
+                        new ConfigureConsumerGroup(leader.loop.millis(), "g", settings),
                         outcome -> assertThat(outcome.isDone()).isTrue());
         leader.loop.settle();
     }
 
-    private void startAt(Start start) {
+    private void startAt(StartPosition start) {
         configure(Optional.of(start), Optional.empty());
     }
 
@@ -166,7 +166,7 @@ class OffsetConsumingTest {
     @ParameterizedTest
     @EnumSource
     void aCommitForTheDeletedTopicSkipsNothingEvenInAGroupThatStartsAtTheEnd(Protocol protocol) {
-        startAt(Start.LATEST);
+        startAt(StartPosition.LATEST);
         recreateWhileReading(protocol, 6);
 
         commit(protocol, 0, 4);
@@ -235,7 +235,7 @@ class OffsetConsumingTest {
         commit(Protocol.REMOTING, 0, 0);
         assertThat(committed(Protocol.REMOTING, 2)).isEmpty();
 
-        startAt(Start.EARLIEST);
+        startAt(StartPosition.EARLIEST);
 
         assertThat(committed(Protocol.REMOTING, 2)).hasValue(3);
     }
@@ -245,7 +245,7 @@ class OffsetConsumingTest {
     void aGroupThatStartsAtTheEndDoesSoOnceInAllQueues(Protocol protocol) {
         leader.publish(0, 4);
         leader.publish(1, 2);
-        startAt(Start.LATEST);
+        startAt(StartPosition.LATEST);
 
         assertThat(committed(protocol, 0)).hasValue(4);
 
@@ -256,7 +256,7 @@ class OffsetConsumingTest {
 
     @Test
     void aGroupThatStartsAtTheEndGetsAllMessagesOfATopicThatItWaitedFor() {
-        startAt(Start.LATEST);
+        startAt(StartPosition.LATEST);
         leader.deleteTopic();
         leader.consuming.subscribed("g", "topic");
         leader.createTopic();
@@ -269,9 +269,9 @@ class OffsetConsumingTest {
     @EnumSource
     void aSeekBeforeTheFirstReadSetsTheStart(Protocol protocol) {
         leader.publish(0, 4);
-        startAt(Start.EARLIEST);
+        startAt(StartPosition.EARLIEST);
 
-        leader.consuming.seek("g", ConsumingFixture.TOPIC_ID, Move.SEEK, Map.of(0, 3L), outcome -> {});
+        leader.consuming.seek("g", ConsumingFixture.TOPIC_ID, ResetMode.SEEK, Map.of(0, 3L), outcome -> {});
         leader.loop.settle();
 
         assertThat(committed(protocol, 0)).hasValue(3);
@@ -279,7 +279,7 @@ class OffsetConsumingTest {
 
     @ParameterizedTest
     @CsvSource({"PULL, SEEK", "PULL, SKIP", "REMOTING, SEEK", "REMOTING, SKIP"})
-    void theLagFollowsTheCommitsAfterAResetBeforeTheFirstRead(Protocol protocol, Move move) {
+    void theLagFollowsTheCommitsAfterAResetBeforeTheFirstRead(Protocol protocol, ResetMode move) {
         leader.publish(0, 4);
         leader.consuming.seek("g", ConsumingFixture.TOPIC_ID, move, Map.of(0, 1L), outcome -> {});
         leader.loop.settle();

@@ -5,7 +5,7 @@ import static io.argosy.broker.leader.consume.ConsumingFixture.push;
 import static io.argosy.broker.leader.consume.ConsumingFixture.receive;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.broker.leader.consume.Consuming.Move;
+import io.argosy.broker.leader.consume.ConsumeService.ResetMode;
 import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.ReceiveMessageRequest;
@@ -165,7 +165,7 @@ class PushLeasesTest {
         deliverOne(renewing());
         Duration skipped = Duration.ofHours(2);
 
-        var unused = f.consuming.pass(skipped, () -> f.loop.setClockForward(skipped));
+        var unused = f.consuming.skipTime(skipped, () -> f.loop.setClockForward(skipped));
 
         assertRedeliveredAfter(30_000);
     }
@@ -208,7 +208,7 @@ class PushLeasesTest {
     void aLateAcknowledgementIsRejectedAfterAReset() {
         Sink got = deliverOne(renewing());
         f.pass(60_000);
-        f.consuming.seek("g", TOPIC_ID, Move.SEEK, Map.of(0, 0L), outcome -> {});
+        f.consuming.seek("g", TOPIC_ID, ResetMode.SEEK, Map.of(0, 0L), outcome -> {});
         f.loop.settle();
 
         assertThat(f.acked("g", got.handle(0))).isEqualTo(Code.INVALID_RECEIPT_HANDLE);

@@ -4,19 +4,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
-import io.argosy.broker.leader.deadletter.DeadLetterCalls.Burial;
-import io.argosy.broker.leader.deadletter.DeadLetterCalls.Buried;
-import io.argosy.broker.leader.deadletter.DeadLetterCalls.RedriveOptions;
-import io.argosy.broker.leader.deadletter.DeadLetterCalls.Redriven;
-import io.argosy.broker.leader.deadletter.DeadLetterCalls.Refusing;
-import io.argosy.broker.state.command.ConfigureGroup;
+import io.argosy.broker.leader.deadletter.DeadLetterOperations.MoveResult;
+import io.argosy.broker.leader.deadletter.DeadLetterOperations.MoveStatus;
+import io.argosy.broker.leader.deadletter.DeadLetterOperations.RedriveGuard;
+import io.argosy.broker.leader.deadletter.DeadLetterOperations.RedriveOptions;
+import io.argosy.broker.leader.deadletter.DeadLetterOperations.RedriveResult;
+import io.argosy.broker.state.command.ConfigureConsumerGroup;
+import io.argosy.broker.state.command.ConsumerGroupSettings;
 import io.argosy.broker.state.command.CreateTopic;
-import io.argosy.broker.state.command.GroupSettings;
-import io.argosy.broker.state.command.RaiseLevel;
+import io.argosy.broker.state.command.FullLogPolicy;
+import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.TopicType;
-import io.argosy.broker.state.command.WhenFull;
 import io.argosy.broker.state.feature.Feature;
-import io.argosy.broker.state.filter.Filter;
+import io.argosy.broker.state.filter.MessageFilter;
 import io.argosy.proto.v2.AckMessageEntry;
 import io.argosy.proto.v2.AckMessageRequest;
 import io.argosy.proto.v2.Code;
@@ -29,7 +29,7 @@ import io.argosy.proto.v2.PullMessageResponse;
 import io.argosy.proto.v2.Resource;
 import io.argosy.proto.v2.SendMessageRequest;
 import io.argosy.proto.v2.SystemProperties;
-import io.argosy.wire.protocol.ClientMethod;
+import io.argosy.wire.protocol.ClientRpcMethod;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -49,8 +49,8 @@ final class RedriveToGroupTest extends ConsumersOfAGroup {
     private void redriveTwo(TopicType topicType) {
         type = topicType;
         filters = Optional.of(Set.of());
-        leader.commit(new RaiseLevel(1, Feature.LEVEL_KNOWN));
-        leader.commit(new CreateTopic(1, "orders", 1, Duration.ofDays(3), WhenFull.DELETE_OLDEST, type));
+        leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
+        leader.commit(new CreateTopic(1, "orders", 1, Duration.ofDays(3), FullLogPolicy.DELETE_OLDEST, type));
         send("a");
         send("b");
         attempts(1);
@@ -58,10 +58,10 @@ final class RedriveToGroupTest extends ConsumersOfAGroup {
         pass(11);
         assertThat(letters()).hasSize(2);
 
-        List<Redriven> results = new ArrayList<>();
-        consuming.redrive("g", Filter.ALL, 100, new RedriveOptions(true, Refusing.NONE), results::add);
+        List<RedriveResult> results = new ArrayList<>();
+        consuming.redrive("g", MessageFilter.ALL, 100, new RedriveOptions(true, RedriveGuard.NONE), results::add);
         loop.settle();
-        assertThat(results).containsExactly(new Redriven(true, 2, ""));
+        assertThat(results).containsExactly(new RedriveResult(true, 2, ""));
     }
 
     private void send(String id) {
@@ -122,7 +122,7 @@ final class RedriveToGroupTest extends ConsumersOfAGroup {
     }
 
     private List<String> pull(String group, long offset, String tags) {
-        Sink sink = new Sink(ClientMethod.PULL_MESSAGE, ByteString.EMPTY);
+        Sink sink = new Sink(ClientRpcMethod.PULL_MESSAGE, ByteString.EMPTY);
         PullMessageRequest request = PullMessageRequest.newBuilder()
                 .setGroup(named(group))
                 .setMessageQueue(MessageQueue.newBuilder().setTopic(named("orders")))
@@ -156,8 +156,10 @@ final class RedriveToGroupTest extends ConsumersOfAGroup {
     @Test
     void copiesAtTheEndOfTheQueueLeaveNoLagAndNoDeadLettersInOtherGroups() {
         redriveTwo(TopicType.FIFO);
-        leader.commit(new ConfigureGroup(
-                1, "mail", new GroupSettings(Optional.of(1), Optional.empty(), Optional.empty(), Optional.empty())));
+        leader.commit(new ConfigureConsumerGroup(
+                1,
+                "mail",
+                new ConsumerGroupSettings(Optional.of(1), Optional.empty(), Optional.empty(), Optional.empty())));
 
         assertThat(drain("mail", true, "*")).containsExactly("a", "b");
         pass(60);
@@ -169,8 +171,8 @@ final class RedriveToGroupTest extends ConsumersOfAGroup {
     @Test
     void copiesDoNotUseUpTheTrialsOfAnotherGroupThatBacksOff() {
         filters = Optional.of(Set.of());
-        leader.commit(new RaiseLevel(1, Feature.LEVEL_KNOWN));
-        leader.commit(new CreateTopic(1, "orders", 1, Duration.ofDays(3), WhenFull.DELETE_OLDEST, type));
+        leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
+        leader.commit(new CreateTopic(1, "orders", 1, Duration.ofDays(3), FullLogPolicy.DELETE_OLDEST, type));
         List.of("a", "b", "c", "d", "e", "f").forEach(this::send);
         attempts(1);
         assertThat(receive(false).messages()).hasSize(6);
@@ -178,7 +180,7 @@ final class RedriveToGroupTest extends ConsumersOfAGroup {
         for (int polls = 0; polls < 10; polls++) {
             receive("mail", false, "*");
         }
-        consuming.redrive("g", Filter.ALL, 100, new RedriveOptions(true, Refusing.NONE), redriven -> {});
+        consuming.redrive("g", MessageFilter.ALL, 100, new RedriveOptions(true, RedriveGuard.NONE), redriven -> {});
         pass(11);
         assertThat(leader.queues.maxOffset(1, 0)).isEqualTo(12);
 
@@ -189,13 +191,13 @@ final class RedriveToGroupTest extends ConsumersOfAGroup {
     void aCopyIsNeverMovedToTheDeadLetterQueueOfAnotherGroup() {
         redriveTwo(TopicType.FIFO);
         assertThat(receive("mail", true, "*").ids()).containsExactly("a");
-        List<Buried> results = new ArrayList<>();
+        List<MoveResult> results = new ArrayList<>();
 
-        consuming.bury("mail", "orders", 0, 2, results::add);
+        consuming.deadLetter("mail", "orders", 0, 2, results::add);
         loop.settle();
 
         assertThat(results).singleElement().satisfies(result -> {
-            assertThat(result.outcome()).isEqualTo(Burial.REFUSED);
+            assertThat(result.outcome()).isEqualTo(MoveStatus.REFUSED);
             assertThat(result.problem()).contains("redriven to another consumer group");
         });
         assertThat(leader.topics.topic("%DLQ%mail").stream()

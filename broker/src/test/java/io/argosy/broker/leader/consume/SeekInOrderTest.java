@@ -3,15 +3,15 @@ package io.argosy.broker.leader.consume;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.argosy.broker.leader.consume.Consuming.Move;
+import io.argosy.broker.leader.consume.ConsumeService.ResetMode;
 import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
-import io.argosy.broker.leader.core.Proposals.Outcome;
+import io.argosy.broker.leader.core.CommandProposer.Outcome;
 import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.command.FullLogPolicy;
 import io.argosy.broker.state.command.TopicType;
-import io.argosy.broker.state.command.WhenFull;
+import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.group.ProgressChange;
 import io.argosy.broker.state.group.QueueProgress;
-import io.argosy.broker.state.group.QueueRef;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.MessageType;
@@ -34,7 +34,7 @@ class SeekInOrderTest extends ConsumersOfAGroup {
 
     @BeforeEach
     void createTopic() {
-        leader.commit(new CreateTopic(1, "orders", 1, Duration.ofDays(3), WhenFull.DELETE_OLDEST, TopicType.FIFO));
+        leader.commit(new CreateTopic(1, "orders", 1, Duration.ofDays(3), FullLogPolicy.DELETE_OLDEST, TopicType.FIFO));
         topicId = leader.topics.topic("orders").orElseThrow().topicId();
     }
 
@@ -68,7 +68,7 @@ class SeekInOrderTest extends ConsumersOfAGroup {
         return sink;
     }
 
-    private void move(Move move, long offset) {
+    private void move(ResetMode move, long offset) {
         List<Outcome<?>> answers = new ArrayList<>();
         consuming.seek("g", topicId, move, Map.of(0, offset), answers::add);
         loop.settle();
@@ -76,7 +76,7 @@ class SeekInOrderTest extends ConsumersOfAGroup {
     }
 
     private QueueProgress progress() {
-        return leader.progress.copyOf(new QueueRef("g", topicId, 0)).orElseThrow();
+        return leader.progress.copyOf(new GroupQueueKey("g", topicId, 0)).orElseThrow();
     }
 
     @Test
@@ -86,7 +86,7 @@ class SeekInOrderTest extends ConsumersOfAGroup {
         assertThat(old.ids()).containsExactly("a1", "b1");
         assertThat(acknowledge(old.messages().get(1))).isEqualTo(Code.OK);
 
-        move(Move.SEEK, 0);
+        move(ResetMode.SEEK, 0);
 
         assertThat(receive("new", true).ids()).containsExactly("b1");
         Sink next = receive("new", true);
@@ -103,7 +103,7 @@ class SeekInOrderTest extends ConsumersOfAGroup {
         assertThat(receive("old", true, "first").ids()).containsExactly("a1");
         pass(96); // The lease is confirmed.
 
-        move(Move.SEEK, 0);
+        move(ResetMode.SEEK, 0);
         failOver();
         pass(40);
 
@@ -116,7 +116,7 @@ class SeekInOrderTest extends ConsumersOfAGroup {
         Sink old = receive("old", true);
         assertThat(old.ids()).containsExactly("a1", "b1", "c1");
 
-        move(Move.SEEK, 3);
+        move(ResetMode.SEEK, 3);
 
         assertThat(lag()).as("as if they were not there").isEqualTo(3);
         Sink next = receive("new", true);
@@ -134,7 +134,7 @@ class SeekInOrderTest extends ConsumersOfAGroup {
         send("a1", "a2");
         Sink old = receive("old", true);
 
-        move(Move.SEEK, 2);
+        move(ResetMode.SEEK, 2);
         send("a3", "b1");
 
         assertThat(receive("new", true).ids()).containsExactly("b1");
@@ -150,7 +150,7 @@ class SeekInOrderTest extends ConsumersOfAGroup {
         Sink old = receive("old", true);
         assertThat(old.ids()).containsExactly("a1", "b1");
 
-        move(Move.SKIP, 2);
+        move(ResetMode.SKIP, 2);
 
         Sink next = receive("new", true);
         assertThat(next.answered()).isFalse();
@@ -164,7 +164,7 @@ class SeekInOrderTest extends ConsumersOfAGroup {
     void theNextLeaderKnowsWhoIsAtWork() {
         send("a1", "a2", "b1", "b2");
         Sink old = receive("old", true);
-        move(Move.SEEK, 1);
+        move(ResetMode.SEEK, 1);
 
         failOver();
 
@@ -183,7 +183,7 @@ class SeekInOrderTest extends ConsumersOfAGroup {
     void aConsumerThatIsGoneIsNotWaitedFor() {
         send("a1", "a2", "b1", "b2");
         receive("old", true);
-        move(Move.SEEK, 1);
+        move(ResetMode.SEEK, 1);
         Sink next = receive("new", true);
         assertThat(next.answered()).isFalse();
 
@@ -198,7 +198,7 @@ class SeekInOrderTest extends ConsumersOfAGroup {
     void aSimpleConsumerIsWaitedForUntilItsTimeIsOver() {
         send("a1", "a2", "a3");
         assertThat(receive("old", false).ids()).hasSize(3);
-        move(Move.SEEK, 1);
+        move(ResetMode.SEEK, 1);
 
         pass(9);
         Sink early = receive("new", false);
@@ -216,7 +216,7 @@ class SeekInOrderTest extends ConsumersOfAGroup {
         Sink old = receive("old", true);
         assertThat(refuse(old.messages().get(0), 600, "grpc-java")).isEqualTo(Code.OK);
 
-        move(Move.SEEK, 0);
+        move(ResetMode.SEEK, 0);
 
         assertThat(receive("new", true).ids()).containsExactly("a1");
     }
@@ -226,10 +226,10 @@ class SeekInOrderTest extends ConsumersOfAGroup {
         send("a1", "a2", "a3");
         Sink old = receive("old", true);
 
-        move(Move.SEEK, 3);
-        move(Move.SEEK, 0);
-        move(Move.SEEK, 2);
-        move(Move.SEEK, 0);
+        move(ResetMode.SEEK, 3);
+        move(ResetMode.SEEK, 0);
+        move(ResetMode.SEEK, 2);
+        move(ResetMode.SEEK, 0);
 
         Sink next = receive("new", true);
         assertThat(next.answered()).isFalse();
@@ -242,7 +242,7 @@ class SeekInOrderTest extends ConsumersOfAGroup {
     void anAnswerThatMayBeLostIsNotWaitedForLong() {
         send("a1", "a2");
         receive("old", true);
-        move(Move.SEEK, 1);
+        move(ResetMode.SEEK, 1);
 
         whenDisconnected.forEach(listener -> listener.accept("old"));
         loop.settle();
@@ -259,7 +259,7 @@ class SeekInOrderTest extends ConsumersOfAGroup {
         attempts(1, 1);
         send("a1", "a2");
         receive("old", false);
-        move(Move.SEEK, 1);
+        move(ResetMode.SEEK, 1);
 
         pass(60);
 
@@ -275,14 +275,15 @@ class SeekInOrderTest extends ConsumersOfAGroup {
                 new io.argosy.broker.state.group.Lease(1, 5_000, 1L << 32, "old", 7, false);
         new ProgressChange.Leased(3, 1, lease).applyTo(progress);
 
-        List<ProgressChange> changes = new NewPlace(Move.SEEK, 60_000_000, 2L << 32).changes(progress, 1_000);
+        List<ProgressChange> changes =
+                new OffsetResetPlan(ResetMode.SEEK, 60_000_000, 2L << 32).changes(progress, 1_000);
         changes.forEach(change -> change.applyTo(progress));
 
         assertThat(changes).hasSize(3);
         assertThat(progress.base()).isEqualTo(3);
         assertThat(progress.next()).isEqualTo(60_000_000);
         assertThat(progress.ackedBytes()).isLessThan(2 << 20);
-        assertThat(new NewPlace(Move.SEEK, 600_000_000, 2L << 32).changes(progress, 1_000))
-                .containsExactly(new ProgressChange.Sought(600_000_000, 2L << 32));
+        assertThat(new OffsetResetPlan(ResetMode.SEEK, 600_000_000, 2L << 32).changes(progress, 1_000))
+                .containsExactly(new ProgressChange.OffsetReset(600_000_000, 2L << 32));
     }
 }

@@ -5,9 +5,9 @@ import static io.argosy.broker.leader.consume.ConsumingFixture.push;
 import static io.argosy.broker.leader.consume.ConsumingFixture.receive;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.broker.leader.consume.Consuming.Move;
+import io.argosy.broker.leader.consume.ConsumeService.ResetMode;
 import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
-import io.argosy.broker.leader.core.Proposals.Outcome;
+import io.argosy.broker.leader.core.CommandProposer.Outcome;
 import io.argosy.broker.state.group.ProgressChange;
 import io.argosy.broker.state.group.QueueProgress;
 import io.argosy.proto.v2.Code;
@@ -23,7 +23,7 @@ class SeekTest {
 
     private Outcome<?> seek(long offset) {
         List<Outcome<?>> answers = new ArrayList<>();
-        f.consuming.seek("g", TOPIC_ID, Move.SEEK, Map.of(0, offset), answers::add);
+        f.consuming.seek("g", TOPIC_ID, ResetMode.SEEK, Map.of(0, offset), answers::add);
         f.loop.settle();
         return answers.get(0);
     }
@@ -52,7 +52,7 @@ class SeekTest {
         assertThat(f.acked("g", held.handle(8))).isEqualTo(Code.OK);
 
         List<Outcome<?>> answers = new ArrayList<>();
-        f.consuming.seek("g", TOPIC_ID, Move.SKIP, Map.of(0, 5L), answers::add);
+        f.consuming.seek("g", TOPIC_ID, ResetMode.SKIP, Map.of(0, 5L), answers::add);
         f.loop.settle();
 
         assertThat(answers).singleElement().isInstanceOf(Outcome.Done.class);
@@ -67,7 +67,7 @@ class SeekTest {
     void aGroupThatPullsGoesOnByItself() {
         QueueProgress pulled = new QueueProgress();
         new ProgressChange.PullCommitted(7).applyTo(pulled);
-        new ProgressChange.Sought(2, 1).applyTo(pulled);
+        new ProgressChange.OffsetReset(2, 1).applyTo(pulled);
         assertThat(pulled).hasToString("opened=false handles=1 base=2 next=2 pull=2 acked= leases={}");
         new ProgressChange.PullCommitted(9).applyTo(pulled);
         new ProgressChange.Skipped(8).applyTo(pulled);
@@ -81,9 +81,9 @@ class SeekTest {
         f.pass(100);
         f.raft.mode(LogOfOne.Mode.BUSY);
         List<Outcome<?>> answers = new ArrayList<>();
-        f.consuming.seek("g", TOPIC_ID, Move.SEEK, Map.of(0, 0L), answers::add);
+        f.consuming.seek("g", TOPIC_ID, ResetMode.SEEK, Map.of(0, 0L), answers::add);
         f.pass(5000);
-        assertThat(answers).singleElement().isInstanceOf(Outcome.Later.class);
+        assertThat(answers).singleElement().isInstanceOf(Outcome.Busy.class);
         Sink next = f.call("c2", push("g"));
         assertThat(next.answered()).isFalse();
 

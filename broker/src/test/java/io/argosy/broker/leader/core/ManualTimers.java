@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Optional;
 
 /** Time that passes when a test says so. */
-public final class ManualTimers implements Timers {
+public final class ManualTimers implements MonotonicScheduler {
 
     private record Due(long atNanos, Runnable action) {}
 

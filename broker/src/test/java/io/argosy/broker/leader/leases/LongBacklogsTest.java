@@ -2,9 +2,9 @@ package io.argosy.broker.leader.leases;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.broker.leader.core.WorkingMemory;
-import io.argosy.broker.leader.core.WorkingMemory.Use;
-import io.argosy.broker.state.filter.Filter;
+import io.argosy.broker.leader.core.LeaderMemoryBudget;
+import io.argosy.broker.leader.core.LeaderMemoryBudget.Use;
+import io.argosy.broker.state.filter.MessageFilter;
 import io.argosy.broker.state.group.Lease;
 import io.argosy.broker.state.group.QueueProgress;
 import io.argosy.server.session.ClientKey;
@@ -27,22 +27,22 @@ class LongBacklogsTest extends SubscriptionAlone {
     private static final int LOOK_GROUPS = 4096;
     private static final int WANTED_MAX = 1024;
 
-    private static final Filter RARE = Filter.ofTags("rare");
-    private static final Filter EVERYTHING = Filter.ofTags("rare || frequent");
+    private static final MessageFilter RARE = MessageFilter.ofTags("rare");
+    private static final MessageFilter EVERYTHING = MessageFilter.ofTags("rare || frequent");
 
-    private static final Filter EVEN = Filter.ofTags("even");
-    private static final Filter ODD = Filter.ofTags("odd");
+    private static final MessageFilter EVEN = MessageFilter.ofTags("even");
+    private static final MessageFilter ODD = MessageFilter.ofTags("odd");
 
-    private WorkingMemory memory = new WorkingMemory(64 << 20);
+    private LeaderMemoryBudget memory = new LeaderMemoryBudget(64 << 20);
     private LongToIntFunction groupHash = offset -> 0;
-    private Subscription subscription = subscription(false);
+    private SubscriptionDispatcher subscription = subscription(false);
     private long nonce;
     private int looked;
-    private Set<Filter> absent = Set.of();
+    private Set<MessageFilter> absent = Set.of();
     private long keptFrom;
 
-    private Subscription subscription(boolean inOrder) {
-        Subscription opened = subscription(inOrder, memory);
+    private SubscriptionDispatcher subscription(boolean inOrder) {
+        SubscriptionDispatcher opened = subscription(inOrder, memory);
         opened.open(0, new QueueProgress(), MESSAGES, 0);
         return opened;
     }
@@ -54,16 +54,16 @@ class LongBacklogsTest extends SubscriptionAlone {
     }
 
     /** Asks until something comes or no look is left that could bring something. */
-    private List<ReceiptHandle> take(String client, Filter filter, int max) {
-        Subscription.Claim claim =
-                new Subscription.Claim(max, client, 0, 1000, ++nonce, Lease.Kind.TIMED, false, filter);
-        HandOut handOut = subscription.take(claim);
+    private List<ReceiptHandle> take(String client, MessageFilter filter, int max) {
+        SubscriptionDispatcher.LeaseRequest claim =
+                new SubscriptionDispatcher.LeaseRequest(max, client, 0, 1000, ++nonce, Lease.Kind.TIMED, false, filter);
+        LeasedBatch handOut = subscription.take(claim);
         while (handOut.isEmpty() && !looks.isEmpty()) {
             looks.pollFirst().run();
             handOut = subscription.take(claim);
         }
         List<ReceiptHandle> handles = new ArrayList<>();
-        for (HandOut.Slice slice : handOut.slices()) {
+        for (LeasedBatch.LeasedRange slice : handOut.slices()) {
             for (long offset = slice.first(); offset < slice.first() + slice.count(); offset++) {
                 handles.add(ReceiptHandle.of(slice.queue().ref, subscription.held.groupHash(), offset, slice.lease()));
             }
@@ -74,8 +74,8 @@ class LongBacklogsTest extends SubscriptionAlone {
     private void ack(List<ReceiptHandle> handles) {
         for (ReceiptHandle handle : handles) {
             // Millions of times, so without an object for each assertion.
-            HeldMessages.Verdict verdict = subscription.held.judge(handle, 0);
-            if (verdict != HeldMessages.Verdict.VALID) {
+            LeaseTable.HandleStatus verdict = subscription.held.validate(handle, 0);
+            if (verdict != LeaseTable.HandleStatus.VALID) {
                 throw new AssertionError(handle + " is " + verdict);
             }
             subscription.held.ack(handle);
@@ -88,26 +88,26 @@ class LongBacklogsTest extends SubscriptionAlone {
 
     @Test
     void aUserThatNeverAcknowledgesLeavesMemoryForTheMessagesOfOthers() {
-        memory = new WorkingMemory(4000L * HeldMessages.BYTES); // 2,000 messages can be in flight.
-        Subscription ofGreedy = subscription(false);
+        memory = new LeaderMemoryBudget(4000L * LeaseTable.BYTES); // 2,000 messages can be in flight.
+        SubscriptionDispatcher ofGreedy = subscription(false);
         subscription = ofGreedy;
         for (int i = 0; i < 30; i++) {
-            take(ClientKey.of("greedy", "c"), Filter.ALL, 100);
+            take(ClientKey.of("greedy", "c"), MessageFilter.ALL, 100);
         }
         subscription = subscription(false);
         for (int i = 0; i < 30; i++) {
-            take(ClientKey.of("modest", "c"), Filter.ALL, 100);
+            take(ClientKey.of("modest", "c"), MessageFilter.ALL, 100);
         }
 
         assertThat(ofGreedy.held.count()).isEqualTo(1000);
         assertThat(subscription.held.count()).isEqualTo(500);
 
-        take(ClientKey.of("third", "c"), Filter.ALL, 100);
+        take(ClientKey.of("third", "c"), MessageFilter.ALL, 100);
         ofGreedy.close();
         subscription.close();
         subscription = subscription(false);
         for (int i = 0; i < 30; i++) {
-            take(ClientKey.of("modest", "c"), Filter.ALL, 100);
+            take(ClientKey.of("modest", "c"), MessageFilter.ALL, 100);
         }
         assertThat(subscription.held.count())
                 .as("the charge moved to the user that received last, and ended with the subscription")
@@ -116,11 +116,11 @@ class LongBacklogsTest extends SubscriptionAlone {
 
     @Test
     void oneMessageThatIsNotAcknowledgedHoldsUpNoOther() {
-        List<ReceiptHandle> stuck = take("slow", Filter.ALL, 1);
+        List<ReceiptHandle> stuck = take("slow", MessageFilter.ALL, 1);
         int others = 0;
-        for (List<ReceiptHandle> taken = take("c", Filter.ALL, 1024);
+        for (List<ReceiptHandle> taken = take("c", MessageFilter.ALL, 1024);
                 !taken.isEmpty();
-                taken = take("c", Filter.ALL, 1024)) {
+                taken = take("c", MessageFilter.ALL, 1024)) {
             others += taken.size();
             ack(taken);
         }
@@ -152,19 +152,19 @@ class LongBacklogsTest extends SubscriptionAlone {
     void oneStuckMessageGroupHoldsUpNoOther() {
         groupHash = offset -> offset % 1_000_000 == 999_999 ? 2 : 1;
         subscription = subscription(true);
-        List<ReceiptHandle> stuck = take("slow", Filter.ALL, 1);
+        List<ReceiptHandle> stuck = take("slow", MessageFilter.ALL, 1);
 
         for (long offset = 999_999; offset < MESSAGES; offset += 1_000_000) {
-            List<ReceiptHandle> other = take("c", Filter.ALL, 1);
+            List<ReceiptHandle> other = take("c", MessageFilter.ALL, 1);
             assertThat(other).extracting(ReceiptHandle::offset).containsExactly(offset);
             ack(other);
         }
-        assertThat(take("c", Filter.ALL, 1)).isEmpty();
+        assertThat(take("c", MessageFilter.ALL, 1)).isEmpty();
         assertThat(memory.of(Use.MESSAGE_GROUPS).bytes()).isLessThan(10_000);
 
         ack(stuck);
         for (long offset = 1; offset < 100_000; ) {
-            List<ReceiptHandle> next = take("c", Filter.ALL, 1024);
+            List<ReceiptHandle> next = take("c", MessageFilter.ALL, 1024);
             assertThat(next).isNotEmpty();
             for (ReceiptHandle handle : next) {
                 assertThat(handle.offset()).isEqualTo(offset++);
@@ -181,24 +181,24 @@ class LongBacklogsTest extends SubscriptionAlone {
         subscription = subscription(true);
         List<ReceiptHandle> stuck = new ArrayList<>();
         for (int i = 0; i < 1000; i++) {
-            stuck.addAll(take("slow", Filter.ALL, 1));
+            stuck.addAll(take("slow", MessageFilter.ALL, 1));
         }
-        assertThat(take("c", Filter.ALL, 1)).isEmpty();
+        assertThat(take("c", MessageFilter.ALL, 1)).isEmpty();
         looked = 0;
 
         ack(stuck);
         int others = 0;
-        for (List<ReceiptHandle> next = take("c", Filter.ALL, 1024); !next.isEmpty(); ) {
+        for (List<ReceiptHandle> next = take("c", MessageFilter.ALL, 1024); !next.isEmpty(); ) {
             others += next.size();
             ack(next);
-            next = take("c", Filter.ALL, 1024);
+            next = take("c", MessageFilter.ALL, 1024);
         }
 
         assertThat(others).isEqualTo(MESSAGES - stuck.size());
         assertThat(looked).isLessThan(10 * MESSAGES / LOOK_GROUPS);
     }
 
-    private static boolean wants(Filter filter, long offset) {
+    private static boolean wants(MessageFilter filter, long offset) {
         if (filter.equals(EVEN) || filter.equals(ODD)) {
             return offset % 2 == (filter.equals(ODD) ? 1 : 0);
         }
@@ -211,7 +211,7 @@ class LongBacklogsTest extends SubscriptionAlone {
         }
     }
 
-    private int workOnAll(Filter filter) {
+    private int workOnAll(MessageFilter filter) {
         int worked = 0;
         for (List<ReceiptHandle> taken = take("c", filter, 1024); !taken.isEmpty(); taken = take("c", filter, 1024)) {
             worked += taken.size();
@@ -237,14 +237,14 @@ class LongBacklogsTest extends SubscriptionAlone {
     @Test
     void whatWaitsForAnAbsentConsumerGoesBeforeTheMemoryForItHoldsUpOthers() {
         subscription.close();
-        memory = new WorkingMemory(300_000);
+        memory = new LeaderMemoryBudget(300_000);
         subscription = subscription(false);
         absent = Set.of(EVEN);
 
         int worked = 0;
         for (int i = 0; i < 100 && worked < MESSAGES / 2; i++) {
             worked += workOnAll(ODD);
-            subscription.judgeAgain();
+            subscription.reevaluate();
         }
 
         assertThat(worked).isEqualTo(MESSAGES / 2);
@@ -258,19 +258,19 @@ class LongBacklogsTest extends SubscriptionAlone {
     void whatAConsumerWorksOnIsNotPassedOverThoughNobodyWantsItAnyMore() {
         ReceiptHandle held = take("c", EVEN, 1).get(0);
         take("c", ODD, 1);
-        subscription.judgeAgain();
+        subscription.reevaluate();
         runLooks();
-        subscription.judgeAgain();
+        subscription.reevaluate();
 
         assertThat(base()).isEqualTo(held.offset());
-        assertThat(subscription.held.judge(held, 0)).isEqualTo(HeldMessages.Verdict.VALID);
+        assertThat(subscription.held.validate(held, 0)).isEqualTo(LeaseTable.HandleStatus.VALID);
     }
 
     // ---- what a subscription looks into ----
 
     @Override
-    public Optional<Selection.Audience> audience(Collection<Filter> asked) {
-        return Optional.of(new Selection.Audience(Set.copyOf(asked), absent));
+    public Optional<SubscriptionFilters.ActiveFilters> activeFilters(Collection<MessageFilter> asked) {
+        return Optional.of(new SubscriptionFilters.ActiveFilters(Set.copyOf(asked), absent));
     }
 
     @Override
@@ -279,7 +279,7 @@ class LongBacklogsTest extends SubscriptionAlone {
     }
 
     @Override
-    public void look(int queueId, Lookahead ahead, long limit) {
+    public void scan(int queueId, FilterMatches ahead, long limit) {
         looks.addLast(() -> {
             List<Long> wanted = new ArrayList<>();
             long at = ahead.end();
@@ -290,19 +290,19 @@ class LongBacklogsTest extends SubscriptionAlone {
                 }
                 at++;
             }
-            subscription.looked(queueId, ahead, at, wanted);
+            subscription.scanned(queueId, ahead, at, wanted);
         });
     }
 
     @Override
-    public void lookAtGroups(int queueId, long from, long limit) {
+    public void scanGroups(int queueId, long from, long limit) {
         looked++;
         looks.addLast(() -> {
             List<Integer> hashes = new ArrayList<>();
             for (long offset = from; offset < Math.min(limit, from + LOOK_GROUPS); offset++) {
                 hashes.add(groupHash.applyAsInt(offset));
             }
-            subscription.groupsSeen(queueId, 0, from, hashes);
+            subscription.groupsScanned(queueId, 0, from, hashes);
         });
     }
 }

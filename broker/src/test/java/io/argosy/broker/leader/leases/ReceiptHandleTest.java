@@ -7,9 +7,9 @@ import io.argosy.broker.api.RecallHandle;
 import io.argosy.proto.v2.AckMessageEntry;
 import io.argosy.proto.v2.AckMessageRequest;
 import io.argosy.proto.v2.RecallMessageRequest;
-import io.argosy.server.forwarding.Destination;
-import io.argosy.wire.protocol.ClientMethod;
-import io.argosy.wire.route.HandleOrigin;
+import io.argosy.server.forwarding.BrokerGroupSelector;
+import io.argosy.wire.protocol.ClientRpcMethod;
+import io.argosy.wire.route.HandleBrokerGroupParser;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -18,12 +18,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ReceiptHandleTest {
 
     private static final ReceiptHandle HANDLE = new ReceiptHandle(
-            HandleOrigin.hashOf("group"), 3, 70_000, 1L << 40, 2, 5L << 32 | 9, 1_700_000_000_000L, true);
+            HandleBrokerGroupParser.hashOf("group"), 3, 70_000, 1L << 40, 2, 5L << 32 | 9, 1_700_000_000_000L, true);
 
     /** {@link #HANDLE} as brokers wrote it that did not name their group. */
     private static final String OLD = "AQHcV-QpRvbgjAAAAAMAARFwAAABAAAAAAAAAAACAAAABQAAAAkAAAGLz-VoALZF8IY";
 
-    private static final int GROUP = HandleOrigin.mark("broker-a");
+    private static final int GROUP = HandleBrokerGroupParser.mark("broker-a");
 
     @Test
     void survivesItsText() {
@@ -34,7 +34,7 @@ class ReceiptHandleTest {
     @Test
     void countsInItsBrokerGroupAlone() {
         for (String other : List.of("broker-b", "broker", "broker-a2", "")) {
-            assertThat(ReceiptHandle.decode(HANDLE.encode(GROUP), HandleOrigin.mark(other)))
+            assertThat(ReceiptHandle.decode(HANDLE.encode(GROUP), HandleBrokerGroupParser.mark(other)))
                     .as(other)
                     .isEmpty();
         }
@@ -85,9 +85,9 @@ class ReceiptHandleTest {
                 .build()
                 .toByteString();
 
-        for (Destination found : List.of(
-                Destination.of(ClientMethod.ACK_MESSAGE, acknowledgement),
-                Destination.of(ClientMethod.RECALL_MESSAGE, recall))) {
+        for (BrokerGroupSelector found : List.of(
+                BrokerGroupSelector.of(ClientRpcMethod.ACK_MESSAGE, acknowledgement),
+                BrokerGroupSelector.of(ClientRpcMethod.RECALL_MESSAGE, recall))) {
             assertThat(found.named().test("broker-a")).isTrue();
             assertThat(found.named().test("broker-b")).isFalse();
         }

@@ -1,9 +1,9 @@
 package io.argosy.broker.leader.leases;
 
-import io.argosy.broker.leader.core.WorkingMemory;
-import io.argosy.broker.state.filter.Filter;
+import io.argosy.broker.leader.core.LeaderMemoryBudget;
+import io.argosy.broker.state.filter.MessageFilter;
+import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.group.Lease;
-import io.argosy.broker.state.group.QueueRef;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.Deque;
@@ -11,19 +11,19 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What a {@link Subscription} needs around it when it is tested without a broker: no filters, and no end of attempts.
+ * What a {@link SubscriptionDispatcher} needs around it when it is tested without a broker: no filters, and no end of attempts.
  */
-abstract class SubscriptionAlone implements Selection.Outside, HeldMessages.LastAttempts {
+abstract class SubscriptionAlone implements SubscriptionFilters.FilterEnvironment, LeaseTable.AttemptLimit {
 
     /** What it wants to know of its queue, to be told when the test says so. */
     final Deque<Runnable> looks = new ArrayDeque<>();
 
     /** Of one queue, not yet open. */
-    final Subscription subscription(boolean inOrder, WorkingMemory memory) {
-        ConsumersAtWork consumers = new ConsumersAtWork(new ManualLoop(), client -> false);
-        List.of("c", "slow", "fast").forEach(consumers::asks);
-        Outage outage = new Outage("g", "t", () -> false, consumers::steadyMillis, new ManualLoop());
-        return new Subscription(
+    final SubscriptionDispatcher subscription(boolean inOrder, LeaderMemoryBudget memory) {
+        ConsumerCrashTracker consumers = new ConsumerCrashTracker(new ManualLoop(), client -> false);
+        List.of("c", "slow", "fast").forEach(consumers::polled);
+        FailureBackoff outage = new FailureBackoff("g", "t", () -> false, consumers::steadyMillis, new ManualLoop());
+        return new SubscriptionDispatcher(
                 "g",
                 1,
                 1,
@@ -38,7 +38,7 @@ abstract class SubscriptionAlone implements Selection.Outside, HeldMessages.Last
     }
 
     @Override
-    public Optional<Selection.Audience> audience(Collection<Filter> asked) {
+    public Optional<SubscriptionFilters.ActiveFilters> activeFilters(Collection<MessageFilter> asked) {
         return Optional.empty();
     }
 
@@ -51,7 +51,7 @@ abstract class SubscriptionAlone implements Selection.Outside, HeldMessages.Last
     }
 
     @Override
-    public void look(int queueId, Lookahead ahead, long limit) {
+    public void scan(int queueId, FilterMatches ahead, long limit) {
         throw new AssertionError("there is no filter");
     }
 
@@ -64,5 +64,5 @@ abstract class SubscriptionAlone implements Selection.Outside, HeldMessages.Last
     }
 
     @Override
-    public void failed(QueueRef queue, long offset, Lease lease, String reason) {}
+    public void failed(GroupQueueKey queue, long offset, Lease lease, String reason) {}
 }

@@ -3,7 +3,7 @@ package io.argosy.broker.leader.publish;
 import io.argosy.wire.batch.BodyCodec;
 import io.argosy.wire.batch.CompactBatch;
 import io.argosy.wire.batch.CompactBatchBuilder;
-import io.argosy.wire.batch.CompactBatchBuilder.Labels;
+import io.argosy.wire.batch.CompactBatchBuilder.HeaderFields;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -55,7 +55,8 @@ public final class CompactBatches {
 
     public static byte[] sealed(
             CompactBatchBuilder builder, BodyCodec codec, long producer, int queueId, long sequence) {
-        ByteBuffer bytes = builder.seal(new Labels(queueId, producer, sequence, 1_700_000_000_123L, 7, 100), codec)
+        ByteBuffer bytes = builder.seal(
+                        new HeaderFields(queueId, producer, sequence, 1_700_000_000_123L, 7, 100), codec)
                 .toByteBuffer();
         byte[] copy = new byte[bytes.remaining()];
         bytes.get(copy);

@@ -8,13 +8,13 @@ import io.argosy.broker.BatchWrites;
 import io.argosy.broker.LeaderUnderTest;
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.api.ErrorCode;
-import io.argosy.broker.leader.core.Proposals.Outcome;
+import io.argosy.broker.leader.core.CommandProposer.Outcome;
 import io.argosy.broker.state.command.ConfigureTopic;
 import io.argosy.broker.state.command.CreateTopic;
-import io.argosy.broker.state.command.RaiseLevel;
+import io.argosy.broker.state.command.FullLogPolicy;
+import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.command.TopicType;
-import io.argosy.broker.state.command.WhenFull;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.queue.MessageRun;
 import io.argosy.broker.state.store.InMemoryStateStore;
@@ -26,7 +26,7 @@ import io.argosy.proto.v2.SendMessageResponse;
 import io.argosy.proto.v2.SystemProperties;
 import io.argosy.wire.batch.BytesHash;
 import io.argosy.wire.batch.CompactBatchBuilder;
-import io.argosy.wire.batch.GroupQueues;
+import io.argosy.wire.batch.MessageGroupPartitioner;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -46,12 +46,12 @@ final class GroupsInBatchesTest {
     /** In queue 1 of two, and in queue 3 of four. */
     private static final List<String> GROUPS = IntStream.range(0, 100)
             .mapToObj(number -> "order-" + number)
-            .filter(group -> GroupQueues.queueOf(BytesHash.ofTag(group), 4) == 3)
+            .filter(group -> MessageGroupPartitioner.queueOf(BytesHash.ofTag(group), 4) == 3)
             .toList();
 
     private static final String GROUP = GROUPS.get(0);
 
-    private LeaderUnderTest leader = leaderAt(Feature.LEVEL_KNOWN);
+    private LeaderUnderTest leader = leaderAt(Feature.LEVEL_SUPPORTED);
 
     @Test
     void consumersAndTheIndexHaveTheGroupsAsOfSingleMessages() throws Exception {
@@ -74,7 +74,7 @@ final class GroupsInBatchesTest {
     void addedQueuesGetNoGroups() {
         alter(TopicType.FIFO, 4);
 
-        assertThat(GroupQueues.toldBy(sendSingly(GROUP))).isEqualTo(2);
+        assertThat(MessageGroupPartitioner.queueCountIn(sendSingly(GROUP))).isEqualTo(2);
         assertThat(code(publish(batch(3, 1, GROUP)))).isEqualTo(ErrorCode.ILLEGAL_MESSAGE_GROUP);
         assertThat(publish(batch(1, 2, GROUP))).isEqualTo(new Outcome.Done<>(1L));
     }
@@ -83,7 +83,7 @@ final class GroupsInBatchesTest {
     void oneGroupOfAnotherQueueRefusesAllOfItsBatch() {
         String other = IntStream.range(0, 100)
                 .mapToObj(number -> "order-" + number)
-                .filter(group -> GroupQueues.queueOf(BytesHash.ofTag(group), 2) == 0)
+                .filter(group -> MessageGroupPartitioner.queueOf(BytesHash.ofTag(group), 2) == 0)
                 .findFirst()
                 .orElseThrow();
 
@@ -113,15 +113,15 @@ final class GroupsInBatchesTest {
         alter(TopicType.NORMAL, 2);
 
         assertThat(code(publish(batch(1, 1, GROUP)))).isEqualTo(ErrorCode.ILLEGAL_MESSAGE_GROUP);
-        assertThat(GroupQueues.toldBy(sendSingly(GROUP))).isZero();
+        assertThat(MessageGroupPartitioner.queueCountIn(sendSingly(GROUP))).isZero();
     }
 
     @Test
     void belowItsLevelNothingIsToldAndNothingEntersTheLog() {
         leader = leaderAt(Feature.BATCH_VERSION_2.level() - 1);
 
-        assertThat(GroupQueues.toldBy(sendSingly(GROUP))).isZero();
-        assertThat(publish(batch(1, 1, GROUP)).refusal()).isPresent();
+        assertThat(MessageGroupPartitioner.queueCountIn(sendSingly(GROUP))).isZero();
+        assertThat(publish(batch(1, 1, GROUP)).error()).isPresent();
         assertThat(leader.raft.entries()).hasSize(3);
     }
 
@@ -143,8 +143,8 @@ final class GroupsInBatchesTest {
 
     private static LeaderUnderTest leaderAt(int level) {
         LeaderUnderTest leader = new LeaderUnderTest(new InMemoryStateStore());
-        leader.commit(new RaiseLevel(1, level));
-        leader.commit(new CreateTopic(1, "steps", 2, Duration.ofHours(1), WhenFull.DELETE_OLDEST, TopicType.FIFO));
+        leader.commit(new RaiseFeatureLevel(1, level));
+        leader.commit(new CreateTopic(1, "steps", 2, Duration.ofHours(1), FullLogPolicy.DELETE_OLDEST, TopicType.FIFO));
         return leader;
     }
 
@@ -192,6 +192,6 @@ final class GroupsInBatchesTest {
     }
 
     private static ErrorCode code(Outcome<Long> result) {
-        return result.refusal().orElseThrow().code();
+        return result.error().orElseThrow().code();
     }
 }

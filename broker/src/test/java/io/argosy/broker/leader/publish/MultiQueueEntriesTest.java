@@ -8,20 +8,20 @@ import io.argosy.broker.BatchWrites;
 import io.argosy.broker.LeaderUnderTest;
 import io.argosy.broker.api.BatchPublisher;
 import io.argosy.broker.api.CallContext;
-import io.argosy.broker.leader.core.Proposals.Outcome;
-import io.argosy.broker.leader.timer.Delays;
+import io.argosy.broker.leader.core.CommandProposer.Outcome;
+import io.argosy.broker.leader.timer.DelayedMessagePolicy;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.Command.Kind;
 import io.argosy.broker.state.command.CreateTopic;
-import io.argosy.broker.state.command.RaiseLevel;
+import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.queue.StoredMessage;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.store.StateStore.Family;
 import io.argosy.proto.v2.Message;
-import io.argosy.raft.Entry;
 import io.argosy.raft.EntryType;
+import io.argosy.raft.LogEntry;
 import io.argosy.raft.ProposeResult;
 import io.argosy.wire.batch.BodyCodec;
 import io.argosy.wire.batch.BytesHash;
@@ -51,7 +51,7 @@ class MultiQueueEntriesTest {
 
     private static LeaderUnderTest leaderAt(int level) {
         LeaderUnderTest leader = new LeaderUnderTest(new InMemoryStateStore());
-        leader.commit(new RaiseLevel(1, level));
+        leader.commit(new RaiseFeatureLevel(1, level));
         leader.commit(new CreateTopic(1, "orders", QUEUES, Duration.ofDays(1)));
         return leader;
     }
@@ -68,7 +68,7 @@ class MultiQueueEntriesTest {
         return publish(leader.publishCompact(), batches);
     }
 
-    private static List<String> publish(PublishCompact target, List<byte[]> batches) {
+    private static List<String> publish(CompactBatchPublisher target, List<byte[]> batches) {
         Map<Integer, String> results = new TreeMap<>();
         BatchPublisher.Writer request = target.begin(new CallContext("c", "", "", "", "", 0), "orders", batches.size());
         for (int i = 0; i < batches.size(); i++) {
@@ -86,7 +86,7 @@ class MultiQueueEntriesTest {
     private static String text(Outcome<Long> outcome) {
         return outcome instanceof Outcome.Done<Long> done
                 ? done.result().toString()
-                : outcome.refusal().map(refusal -> refusal.code().name()).orElse("unknown");
+                : outcome.error().map(refusal -> refusal.code().name()).orElse("unknown");
     }
 
     private List<Kind> publishedKinds() {
@@ -118,11 +118,11 @@ class MultiQueueEntriesTest {
 
     @Test
     void aRequestThatSharesEntriesCountsAsASendForThePacingOfReleases() {
-        TopicDoor door = LeaderUnderTest.topicDoor(
+        PublishTopicResolver door = LeaderUnderTest.topicDoor(
                 leader.proposals, leader.topics, leader.autoCreate, leader.gate, leader.clock);
-        Delays delays = new Delays("g1", leader.features, leader.waiting, () -> true);
+        DelayedMessagePolicy delays = new DelayedMessagePolicy("g1", leader.features, leader.waiting, () -> true);
 
-        publish(new PublishCompact(leader.proposals, door, leader.features, delays, leader.clock), round(1));
+        publish(new CompactBatchPublisher(leader.proposals, door, leader.features, delays, leader.clock), round(1));
 
         assertThat(publishedKinds()).containsExactly(Kind.PUBLISH_MULTI);
         assertThat(door.lookupCount()).isPositive();
@@ -218,13 +218,13 @@ class MultiQueueEntriesTest {
             writeGolden();
         }
         StateStore store = new InMemoryStateStore();
-        List<Entry> log = new ArrayList<>();
+        List<LogEntry> log = new ArrayList<>();
         try (StateStore.Batch rows = store.newBatch()) {
             for (String line : Files.readAllLines(GOLDEN)) {
                 String[] fields = line.split(" ", -1);
                 byte[] value = HexFormat.of().parseHex(fields[2]);
                 if (fields[0].equals("entry")) {
-                    log.add(Entry.of(log.size() + 1, 1, EntryType.valueOf(fields[1]), ByteBuffer.wrap(value)));
+                    log.add(LogEntry.of(log.size() + 1, 1, EntryType.valueOf(fields[1]), ByteBuffer.wrap(value)));
                 } else {
                     rows.put(Family.valueOf(fields[0]), HexFormat.of().parseHex(fields[1]), value);
                 }
@@ -246,7 +246,7 @@ class MultiQueueEntriesTest {
         publish(List.of(batch(1, 5, 3, "alone")));
         HexFormat hex = HexFormat.of();
         List<String> lines = new ArrayList<>();
-        for (Entry entry : leader.raft.entries()) {
+        for (LogEntry entry : leader.raft.entries()) {
             byte[] payload = new byte[entry.payloadBytes()];
             entry.payload().get(payload);
             lines.add("entry " + entry.type() + " " + hex.formatHex(payload));

@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.leader.core.ManualTimers;
-import io.argosy.broker.protocol.rocketmq.ClientCall;
-import io.argosy.broker.protocol.rocketmq.ClientCall.Messages;
-import io.argosy.broker.protocol.rocketmq.ClientCall.WithoutLeader;
-import io.argosy.broker.protocol.rocketmq.LimitedCalls;
+import io.argosy.broker.protocol.rocketmq.LeaderMethod;
+import io.argosy.broker.protocol.rocketmq.LeaderMethod.MessageFlow;
+import io.argosy.broker.protocol.rocketmq.LeaderMethod.NoLeaderResponse;
 import io.argosy.broker.protocol.rocketmq.ResponseSink;
+import io.argosy.broker.protocol.rocketmq.RpcQuotaThrottler;
 import io.argosy.proto.v1.AccessMode;
 import io.argosy.proto.v1.ClusterSettings;
 import io.argosy.proto.v1.User;
@@ -17,7 +17,7 @@ import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.ReceiveMessageResponse;
 import io.argosy.proto.v2.SendMessageRequest;
 import io.argosy.proto.v2.Status;
-import io.argosy.wire.access.Identity;
+import io.argosy.wire.access.AuthenticationResult;
 import io.argosy.wire.access.Quota;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -37,17 +37,18 @@ class LimitedCallsTest {
 
     private final ManualTimers timers = new ManualTimers();
     private final List<String> events = new ArrayList<>();
-    private final UserQuotas quotas = new UserQuotas(
+    private final UserQuotaRegistry quotas = new UserQuotaRegistry(
             (user, quota) -> new QuotaMeter.Counts(
                     () -> events.add(user + " slowed by " + quota.label()),
                     () -> events.add(user + " refused by " + quota.label())),
             timers::nanoTime);
-    private final Map<String, ClientCall> calls = LimitedCalls.of(
+    private final Map<String, LeaderMethod> calls = RpcQuotaThrottler.of(
             Map.of(
                     "SendMessage",
-                    new ClientCall((context, request, sink) -> sink.complete(), Messages.IN, WithoutLeader.SEND_AGAIN),
+                    new LeaderMethod(
+                            (context, request, sink) -> sink.complete(), MessageFlow.IN, NoLeaderResponse.SEND_AGAIN),
                     "ReceiveMessage",
-                    new ClientCall(
+                    new LeaderMethod(
                             (context, request, sink) -> {
                                 for (int i = 0; i < 10; i++) {
                                     sink.next(ReceiveMessageResponse.newBuilder()
@@ -57,8 +58,8 @@ class LimitedCallsTest {
                                 }
                                 sink.complete();
                             },
-                            Messages.OUT,
-                            WithoutLeader.NO_MESSAGE)),
+                            MessageFlow.OUT,
+                            NoLeaderResponse.NO_MESSAGE)),
             quotas,
             timers,
             50L * ONE_MESSAGE.size());
@@ -92,7 +93,7 @@ class LimitedCallsTest {
         }
 
         @Override
-        public List<ByteString> refusal(Status status) {
+        public List<ByteString> errorResponses(Status status) {
             text = status.getMessage();
             return List.of();
         }
@@ -115,7 +116,7 @@ class LimitedCallsTest {
         Answer answer = new Answer();
         CallContext context = new CallContext(
                 "client",
-                new Identity(user, ""),
+                new AuthenticationResult(user, ""),
                 "",
                 "JAVA",
                 "5",
@@ -123,7 +124,7 @@ class LimitedCallsTest {
                 "",
                 timers.nanoTime() + Duration.ofSeconds(10).toNanos(),
                 0);
-        Objects.requireNonNull(calls.get(method)).answers().handle(context, ONE_MESSAGE, answer);
+        Objects.requireNonNull(calls.get(method)).handler().handle(context, ONE_MESSAGE, answer);
         return answer;
     }
 
@@ -243,7 +244,7 @@ class LimitedCallsTest {
 
     @Test
     void whatAUserHasWaitingIsBoundedButOneBatchMayAlwaysWait() {
-        UserQuota shop = quotas.of(() -> new Identity("shop", "")).orElseThrow();
+        UserQuota shop = quotas.of(() -> new AuthenticationResult("shop", "")).orElseThrow();
 
         assertThat(shop.mayWait(150, 100)).isTrue();
         assertThat(shop.mayWait(1, 100)).isFalse();

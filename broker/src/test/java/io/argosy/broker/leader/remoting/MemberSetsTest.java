@@ -9,15 +9,15 @@ import com.google.protobuf.UnknownFieldSet;
 import io.argosy.broker.LeaderUnderTest;
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.api.MessageSelector;
-import io.argosy.broker.leader.core.Access;
 import io.argosy.broker.leader.core.ManualTimers;
-import io.argosy.broker.leader.core.TopicUse;
-import io.argosy.broker.protocol.rocketmq.LeaderCall;
-import io.argosy.broker.protocol.rocketmq.RemotingCalls;
+import io.argosy.broker.leader.core.ResourceAuthorizer;
+import io.argosy.broker.leader.core.TopicAccessChecker;
+import io.argosy.broker.protocol.rocketmq.LeaderRpcHandler;
+import io.argosy.broker.protocol.rocketmq.RemotingRpcMethods;
 import io.argosy.broker.state.command.CreateTopic;
-import io.argosy.broker.state.filter.Filter;
-import io.argosy.broker.state.group.QueueRef;
-import io.argosy.broker.state.message.MessageScan;
+import io.argosy.broker.state.filter.MessageFilter;
+import io.argosy.broker.state.group.GroupQueueKey;
+import io.argosy.broker.state.message.MessageScanner;
 import io.argosy.broker.state.queue.StoredMessage;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.proto.v1.ClassicPart;
@@ -47,20 +47,20 @@ final class MemberSetsTest {
 
     private static final Duration MOMENT = Duration.ofMillis(1);
     private static final Resource GROUP = Resource.newBuilder().setName("g").build();
-    private static final QueueRef QUEUE = new QueueRef("g", 1, 0);
+    private static final GroupQueueKey QUEUE = new GroupQueueKey("g", 1, 0);
 
     private final LeaderUnderTest leader = new LeaderUnderTest(new InMemoryStateStore());
     private final ManualTimers timers = new ManualTimers();
-    private final MembersTest.Terms terms = new MembersTest.Terms();
-    private final TopicUse uses = new TopicUse(leader.topics, Access.OPEN);
-    private final Members members = new Members(uses, terms, timers);
-    private final RemotingGroups groups = members.published();
-    private final QueueLocks locks = new QueueLocks(uses, terms, timers, groups);
+    private final RemotingGroupCoordinatorTest.Terms terms = new RemotingGroupCoordinatorTest.Terms();
+    private final TopicAccessChecker uses = new TopicAccessChecker(leader.topics, ResourceAuthorizer.OPEN);
+    private final RemotingGroupCoordinator members = new RemotingGroupCoordinator(uses, terms, timers);
+    private final RemotingGroupRegistry groups = members.published();
+    private final QueueLockTable locks = new QueueLockTable(uses, terms, timers, groups);
 
     @BeforeEach
     void lead() {
         terms.become(1, true);
-        timers.advance(Members.SETTLING.plus(MOMENT));
+        timers.advance(RemotingGroupCoordinator.GRACE_PERIOD.plus(MOMENT));
     }
 
     private CallContext context(String member) {
@@ -74,9 +74,9 @@ final class MemberSetsTest {
     }
 
     private <Q extends MessageLite> LeaderUnderTest.Answer call(
-            String member, Parser<Q> parser, LeaderCall.OfRequest<Q> call, Q request) {
+            String member, Parser<Q> parser, LeaderRpcHandler.OfRequest<Q> call, Q request) {
         LeaderUnderTest.Answer answer = new LeaderUnderTest.Answer();
-        LeaderCall.reading(parser, call).handle(context(member), request.toByteString(), answer);
+        LeaderRpcHandler.reading(parser, call).handle(context(member), request.toByteString(), answer);
         timers.advance(MOMENT);
         return answer;
     }
@@ -102,7 +102,7 @@ final class MemberSetsTest {
         return call(
                 request.getMember(),
                 WatchMembersRequest.parser(),
-                RemotingCalls.watchMembers(members),
+                RemotingRpcMethods.watchMembers(members),
                 request.build());
     }
 
@@ -110,7 +110,7 @@ final class MemberSetsTest {
         WatchMembersRequest request =
                 WatchMembersRequest.newBuilder().setGroup(GROUP).build();
         return WatchMembersResponse.parseFrom(
-                call(member, WatchMembersRequest.parser(), RemotingCalls.watchMembers(members), request)
+                call(member, WatchMembersRequest.parser(), RemotingRpcMethods.watchMembers(members), request)
                         .bytes()
                         .get(0));
     }
@@ -126,9 +126,9 @@ final class MemberSetsTest {
     }
 
     /** Returns the tags among w, x, y and z that a pull of the member with this filter gets. */
-    private String pulledTags(String member, Filter own) {
-        Filter applied = groups.filterOfPull(context(member), "g", "t", own);
-        MessageScan scan = new MessageScan();
+    private String pulledTags(String member, MessageFilter own) {
+        MessageFilter applied = groups.filterOfPull(context(member), "g", "t", own);
+        MessageScanner scan = new MessageScanner();
         return Stream.of("w", "x", "y", "z")
                 .filter(tag -> scan.scan(retry("t", tag).bytes()) && applied.matches(scan))
                 .collect(Collectors.joining());
@@ -143,7 +143,7 @@ final class MemberSetsTest {
         watch(member("a", "t:TAGS = 'x'"));
         watch(member("b", other));
 
-        assertThat(pulledTags("a", Filter.ofSql("TAGS = 'x'"))).isEqualTo(tags);
+        assertThat(pulledTags("a", MessageFilter.ofSql("TAGS = 'x'"))).isEqualTo(tags);
     }
 
     @Test
@@ -152,11 +152,11 @@ final class MemberSetsTest {
         watch(member("a", "t:TAGS = 'x'"));
         watch(member("b", "t:" + longFilter));
 
-        assertThat(pulledTags("b", Filter.ofSql(longFilter))).isEqualTo("xy");
-        assertThat(pulledTags("a", Filter.ofSql("TAGS = 'x'"))).isEqualTo("xy");
+        assertThat(pulledTags("b", MessageFilter.ofSql(longFilter))).isEqualTo("xy");
+        assertThat(pulledTags("a", MessageFilter.ofSql("TAGS = 'x'"))).isEqualTo("xy");
 
         watch(member("b", "t:TAGS = 'x'"));
-        assertThat(pulledTags("a", Filter.ofSql("TAGS = 'x'"))).isEqualTo("x");
+        assertThat(pulledTags("a", MessageFilter.ofSql("TAGS = 'x'"))).isEqualTo("x");
     }
 
     @Test
@@ -165,9 +165,9 @@ final class MemberSetsTest {
         watch(member("b", "t:TAGS = 'y'").setMode(ConsumerMode.newBuilder().setBroadcasting(true)));
         watch(member("c", "t:TAGS = 'z'").setMode(ConsumerMode.newBuilder().setPulling(true)));
 
-        assertThat(pulledTags("a", Filter.ofSql("TAGS = 'x'"))).isEqualTo("x");
-        assertThat(pulledTags("b", Filter.ofSql("TAGS = 'y'"))).isEqualTo("y");
-        assertThat(pulledTags("c", Filter.ofSql("TAGS = 'z'"))).isEqualTo("z");
+        assertThat(pulledTags("a", MessageFilter.ofSql("TAGS = 'x'"))).isEqualTo("x");
+        assertThat(pulledTags("b", MessageFilter.ofSql("TAGS = 'y'"))).isEqualTo("y");
+        assertThat(pulledTags("c", MessageFilter.ofSql("TAGS = 'z'"))).isEqualTo("z");
     }
 
     @ParameterizedTest
@@ -292,11 +292,11 @@ final class MemberSetsTest {
         watch(member("b", "t:y"));
         groups.commit(context("b"), QUEUE, 10);
 
-        timers.advance(Members.SILENCE.plus(MOMENT));
+        timers.advance(RemotingGroupCoordinator.IDLE_TIMEOUT.plus(MOMENT));
         assertThat(conflicts()).isEmpty();
         assertThat(groups.commit(context("a"), QUEUE, 100)).isEqualTo(10);
 
-        timers.advance(RemotingGroups.COMMIT_RETENTION);
+        timers.advance(RemotingGroupRegistry.COMMIT_RETENTION);
         assertThat(groups.commit(context("a"), QUEUE, 101)).isEqualTo(101);
     }
 
@@ -307,7 +307,7 @@ final class MemberSetsTest {
         groups.commit(context("old"), QUEUE, 10);
         groups.commit(context("new"), QUEUE, 100);
 
-        timers.advance(Members.SILENCE.plus(MOMENT));
+        timers.advance(RemotingGroupCoordinator.IDLE_TIMEOUT.plus(MOMENT));
         assertThat(groups.names()).isEmpty();
         watch(member("restarted", "t:y"));
 
@@ -398,7 +398,7 @@ final class MemberSetsTest {
                         ClassicQueue.newBuilder().setTopic(Resource.newBuilder().setName("t")))
                 .build();
         LeaderUnderTest.Answer answer =
-                call(member, LockQueuesRequest.parser(), RemotingCalls.lockQueues(locks), request);
+                call(member, LockQueuesRequest.parser(), RemotingRpcMethods.lockQueues(locks), request);
         return LockQueuesResponse.parseFrom(answer.bytes().get(0)).getLockedCount() == 1;
     }
 }

@@ -3,7 +3,7 @@ package io.argosy.broker.leader.remoting;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.LeaderUnderTest;
-import io.argosy.broker.state.command.RaiseLevel;
+import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import org.junit.jupiter.api.Test;
@@ -15,10 +15,10 @@ class StoredTopicNumbersTest {
         LeaderUnderTest leader = new LeaderUnderTest(new InMemoryStateStore());
         StoredTopicNumbers numbers = new StoredTopicNumbers("g1", leader.topics, leader.features);
 
-        leader.commit(new RaiseLevel(1, Feature.OFFSET_IDS_WITH_TOPIC.level() - 1));
+        leader.commit(new RaiseFeatureLevel(1, Feature.OFFSET_IDS_WITH_TOPIC.level() - 1));
         assertThat(numbers.areEnabled()).isFalse();
 
-        leader.commit(new RaiseLevel(1, Feature.OFFSET_IDS_WITH_TOPIC.level()));
+        leader.commit(new RaiseFeatureLevel(1, Feature.OFFSET_IDS_WITH_TOPIC.level()));
         assertThat(numbers.areEnabled()).isTrue();
     }
 }

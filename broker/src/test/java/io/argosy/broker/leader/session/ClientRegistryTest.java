@@ -3,16 +3,16 @@ package io.argosy.broker.leader.session;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
-import io.argosy.broker.leader.core.WorkingMemory;
-import io.argosy.broker.leader.core.WorkingMemory.Use;
-import io.argosy.broker.leader.session.ClientRegistry.RefusedFilter;
-import io.argosy.broker.state.filter.Filter;
+import io.argosy.broker.leader.core.LeaderMemoryBudget;
+import io.argosy.broker.leader.core.LeaderMemoryBudget.Use;
+import io.argosy.broker.leader.session.ClientRegistry.InvalidFilter;
+import io.argosy.broker.state.filter.MessageFilter;
 import io.argosy.proto.v1.ClientReport;
 import io.argosy.proto.v1.ClientSighting;
+import io.argosy.server.session.ClientActivityListener.TopicSubscription;
 import io.argosy.server.session.ClientKey;
 import io.argosy.server.session.ClientKind;
-import io.argosy.server.session.ClientProgram;
-import io.argosy.server.session.ClientSightings.TopicSubscription;
+import io.argosy.server.session.ClientLibraryInfo;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -29,7 +29,7 @@ class ClientRegistryTest {
     private static final int MEMORY_BYTES = 1 << 20;
 
     private final AtomicLong nanos = new AtomicLong();
-    private final WorkingMemory.Account memory = new WorkingMemory(MEMORY_BYTES).of(Use.SUBSCRIPTIONS);
+    private final LeaderMemoryBudget.Account memory = new LeaderMemoryBudget(MEMORY_BYTES).of(Use.SUBSCRIPTIONS);
     private final ClientRegistry clients = new ClientRegistry(0, nanos::get, memory);
     private final List<String> gone = new ArrayList<>();
     private final Object first = new Object();
@@ -110,9 +110,10 @@ class ClientRegistryTest {
         assertThat(clients.alive(OF_SHOP)).isTrue();
         assertThat(clients.clientsOf("billing")).containsExactly("c1");
         assertThat(clients.list("", 10, ""))
-                .extracting(SeenClient::clientId, SeenClient::group, SeenClient::end)
+                .extracting(ClientDescription::clientId, ClientDescription::group, ClientDescription::end)
                 .containsExactlyInAnyOrder(
-                        tuple("c1", "billing", SeenClient.End.NONE), tuple("c1", "own", SeenClient.End.GOODBYE));
+                        tuple("c1", "billing", ClientDescription.DepartureKind.NONE),
+                        tuple("c1", "own", ClientDescription.DepartureKind.GOODBYE));
     }
 
     @Test
@@ -181,8 +182,8 @@ class ClientRegistryTest {
         clients.ended("c2", second);
         pass(20);
 
-        assertThat(clients.saidGoodbye("c1")).isTrue();
-        assertThat(clients.saidGoodbye("c2")).isFalse();
+        assertThat(clients.closedCleanly("c1")).isTrue();
+        assertThat(clients.closedCleanly("c2")).isFalse();
     }
 
     @Test
@@ -195,7 +196,7 @@ class ClientRegistryTest {
                 .build());
         clients.merge(ClientReport.newBuilder().addGone("c1").build());
 
-        assertThat(clients.saidGoodbye("c1")).isTrue();
+        assertThat(clients.closedCleanly("c1")).isTrue();
     }
 
     @Test
@@ -253,11 +254,11 @@ class ClientRegistryTest {
 
     /** The registry of a leader that hears of clients by reports. */
     private final class Leader {
-        private final WorkingMemory.Account memory;
+        private final LeaderMemoryBudget.Account memory;
         private final ClientRegistry heard;
 
         Leader(int memoryBytes) {
-            memory = new WorkingMemory(memoryBytes).of(Use.SUBSCRIPTIONS);
+            memory = new LeaderMemoryBudget(memoryBytes).of(Use.SUBSCRIPTIONS);
             heard = new ClientRegistry(0, nanos::get, memory);
             heard.beganToLead();
         }
@@ -268,7 +269,7 @@ class ClientRegistryTest {
             return report;
         }
 
-        Optional<Set<Filter>> filters() {
+        Optional<Set<MessageFilter>> filters() {
             return heard.filters("g", "t1");
         }
     }
@@ -288,16 +289,16 @@ class ClientRegistryTest {
         subscribe("c1", 3, "a = ");
         assertThat(leader.hear(true).getSeen(0).getSubscriptionsCount()).isEqualTo(3);
         nanos.addAndGet(ClientRegistry.GRACE.toNanos());
-        assertThat(leader.filters()).contains(Set.of(Filter.ofSql("a = 1")));
+        assertThat(leader.filters()).contains(Set.of(MessageFilter.ofSql("a = 1")));
 
         subscribe("c1", 3, "a = ");
         ClientReport alive = leader.hear(false);
         assertThat(alive.getSeen(0).getSubscriptionsCount()).isZero();
-        assertThat(leader.filters()).contains(Set.of(Filter.ofSql("a = 1")));
+        assertThat(leader.filters()).contains(Set.of(MessageFilter.ofSql("a = 1")));
 
         subscribe("c1", 1, "b = ");
         leader.hear(false);
-        assertThat(leader.filters()).contains(Set.of(Filter.ofSql("b = 1")));
+        assertThat(leader.filters()).contains(Set.of(MessageFilter.ofSql("b = 1")));
         assertThat(leader.heard.filters("g", "t2")).contains(Set.of());
     }
 
@@ -308,28 +309,28 @@ class ClientRegistryTest {
         subscribe("bad", 2, "a > 5 b = ");
         leader.hear(true);
 
-        assertThat(leader.heard.refusedFilters("g"))
+        assertThat(leader.heard.invalidFilters("g"))
                 .containsExactly(
-                        new RefusedFilter(
+                        new InvalidFilter(
                                 "bad",
                                 "t1",
                                 true,
                                 "a > 5 b = 1",
                                 "expected AND, OR or the end, found 'b', at character 7"),
-                        new RefusedFilter(
+                        new InvalidFilter(
                                 "bad",
                                 "t2",
                                 true,
                                 "a > 5 b = 2",
                                 "expected AND, OR or the end, found 'b', at character 7"));
-        assertThat(leader.heard.refusedFilters("other")).isEmpty();
+        assertThat(leader.heard.invalidFilters("other")).isEmpty();
 
-        subscribe("many", 2 * ClientRegistry.REFUSED_MAX, "NULL = ");
+        subscribe("many", 2 * ClientRegistry.INVALID_MAX, "NULL = ");
         leader.hear(false);
-        assertThat(leader.heard.refusedFilters("g")).hasSize(ClientRegistry.REFUSED_MAX);
+        assertThat(leader.heard.invalidFilters("g")).hasSize(ClientRegistry.INVALID_MAX);
         leader.heard.gone("bad");
         leader.heard.gone("many");
-        assertThat(leader.heard.refusedFilters("g")).isEmpty();
+        assertThat(leader.heard.invalidFilters("g")).isEmpty();
     }
 
     /**
@@ -349,7 +350,7 @@ class ClientRegistryTest {
 
         leader.hear(false);
 
-        assertThat(leader.filters()).contains(Set.of(Filter.ofSql("a = 1")));
+        assertThat(leader.filters()).contains(Set.of(MessageFilter.ofSql("a = 1")));
     }
 
     @Test
@@ -382,19 +383,19 @@ class ClientRegistryTest {
         assertThat(leader.filters()).isEmpty();
         assertThat(leader.memory.bytes()).isBetween(1L, 2_000L);
 
-        leader.memory.giveBack(MEMORY_BYTES);
-        nanos.addAndGet(ClientRegistry.TOLD_AGAIN.toNanos());
+        leader.memory.release(MEMORY_BYTES);
+        nanos.addAndGet(ClientRegistry.REPORT_REFRESH.toNanos());
         clients.touch("large");
         clients.touch("small");
         leader.hear(false);
 
-        assertThat(leader.filters()).contains(Set.of(Filter.ofSql("a = 1"), Filter.ofSql("b = 1")));
+        assertThat(leader.filters()).contains(Set.of(MessageFilter.ofSql("a = 1"), MessageFilter.ofSql("b = 1")));
     }
 
     /** A leader reads a report on the threads that carry heartbeats. */
     @Test
     void listsThatMakeAReportLongFollowWithTheNextOnes() {
-        ClientRegistry many = new ClientRegistry(0, nanos::get, new WorkingMemory(1 << 30).of(Use.SUBSCRIPTIONS));
+        ClientRegistry many = new ClientRegistry(0, nanos::get, new LeaderMemoryBudget(1 << 30).of(Use.SUBSCRIPTIONS));
         for (int client = 0; client < 100; client++) {
             String clientId = "c" + client;
             many.seen(clientId, ClientKind.PUSH_CONSUMER, "g" + client);
@@ -422,10 +423,10 @@ class ClientRegistryTest {
         assertThat(many.report(false).getSeenList()).isEmpty();
     }
 
-    private static final ClientProgram GO = new ClientProgram("GO", "5.1.0", "10.0.0.7:41234", "shop");
+    private static final ClientLibraryInfo GO = new ClientLibraryInfo("GO", "5.1.0", "10.0.0.7:41234", "shop");
 
-    private static SeenClient only(ClientRegistry registry) {
-        List<SeenClient> listed = registry.list("", 10, "");
+    private static ClientDescription only(ClientRegistry registry) {
+        List<ClientDescription> listed = registry.list("", 10, "");
         assertThat(listed).hasSize(1);
         return listed.get(0);
     }
@@ -441,13 +442,13 @@ class ClientRegistryTest {
         clients.merge(follower.report(true));
         nanos.addAndGet(Duration.ofSeconds(3).toNanos());
 
-        SeenClient seen = only(clients);
+        ClientDescription seen = only(clients);
         assertThat(seen.type()).isEqualTo(ClientKind.PRODUCER);
         assertThat(seen.topics().names()).containsExactly("orders");
         assertThat(seen.program()).isEqualTo(GO);
         assertThat(seen.replica()).isEqualTo(2);
         assertThat(seen.silent()).isEqualTo(Duration.ofSeconds(3));
-        assertThat(seen.end()).isEqualTo(SeenClient.End.NONE);
+        assertThat(seen.end()).isEqualTo(ClientDescription.DepartureKind.NONE);
     }
 
     @Test
@@ -461,8 +462,10 @@ class ClientRegistryTest {
         pass(600);
 
         assertThat(clients.list("", 10, ""))
-                .extracting(SeenClient::clientId, SeenClient::end)
-                .containsExactly(tuple("c1", SeenClient.End.GOODBYE), tuple("c2", SeenClient.End.SILENCE));
+                .extracting(ClientDescription::clientId, ClientDescription::end)
+                .containsExactly(
+                        tuple("c1", ClientDescription.DepartureKind.GOODBYE),
+                        tuple("c2", ClientDescription.DepartureKind.SILENCE));
         assertThat(clients.list("", 10, "g1"))
                 .singleElement()
                 .satisfies(client -> assertThat(client.left()).isEqualTo(Duration.ofMinutes(10)));
@@ -487,7 +490,7 @@ class ClientRegistryTest {
         clients.gone("c1");
         clients.seen("c1", ClientKind.PUSH_CONSUMER, "g1");
 
-        assertThat(only(clients).end()).isEqualTo(SeenClient.End.NONE);
+        assertThat(only(clients).end()).isEqualTo(ClientDescription.DepartureKind.NONE);
     }
 
     /** Only a leader hears of clients that went on elsewhere. */
@@ -497,7 +500,7 @@ class ClientRegistryTest {
         clients.touch("c1", first);
         clients.ended("c1", first);
         pass(20);
-        assertThat(only(clients).end()).isEqualTo(SeenClient.End.SILENCE);
+        assertThat(only(clients).end()).isEqualTo(ClientDescription.DepartureKind.SILENCE);
 
         clients.beganToLead();
 
@@ -509,7 +512,7 @@ class ClientRegistryTest {
         IntStream.range(0, 25_000).forEach(i -> clients.seen("c" + i, ClientKind.PRODUCER, ""));
         Set<String> listed = new HashSet<>();
         String after = "";
-        for (List<SeenClient> page = clients.list(after, 1000, "");
+        for (List<ClientDescription> page = clients.list(after, 1000, "");
                 !page.isEmpty();
                 page = clients.list(after, 1000, "")) {
             page.forEach(client -> listed.add(client.clientId()));

@@ -11,18 +11,18 @@ import io.argosy.broker.LeaderUnderTest.Answer;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.api.ErrorCode;
-import io.argosy.broker.leader.core.Access;
-import io.argosy.broker.leader.core.Proposals.Outcome;
-import io.argosy.broker.leader.core.TopicUse;
+import io.argosy.broker.leader.core.CommandProposer.Outcome;
+import io.argosy.broker.leader.core.ResourceAuthorizer;
+import io.argosy.broker.leader.core.TopicAccessChecker;
 import io.argosy.broker.leader.publish.CompactBatches;
-import io.argosy.broker.protocol.rocketmq.LeaderCall;
-import io.argosy.broker.protocol.rocketmq.ProducerCalls;
+import io.argosy.broker.protocol.rocketmq.LeaderRpcHandler;
+import io.argosy.broker.protocol.rocketmq.ProducerRpcMethods;
 import io.argosy.broker.state.command.Command;
-import io.argosy.broker.state.command.HoldCompact;
-import io.argosy.broker.state.command.RaiseLevel;
-import io.argosy.broker.state.command.ReleaseCompact;
+import io.argosy.broker.state.command.EnqueuePendingCompact;
+import io.argosy.broker.state.command.RaiseFeatureLevel;
+import io.argosy.broker.state.command.StorePendingCompact;
 import io.argosy.broker.state.feature.Feature;
-import io.argosy.broker.state.pending.WaitingMessage;
+import io.argosy.broker.state.pending.PendingMessage;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.proto.v1.EndTransactionsRequest;
 import io.argosy.proto.v1.EndTransactionsResponse;
@@ -32,7 +32,7 @@ import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.EndTransactionRequest;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.MessageType;
-import io.argosy.wire.access.Identity;
+import io.argosy.wire.access.AuthenticationResult;
 import io.argosy.wire.batch.BytesHash;
 import io.argosy.wire.batch.CompactBatch;
 import io.argosy.wire.batch.CompactBatchBuilder;
@@ -55,11 +55,11 @@ class CompactWaitingTest {
     private static final int TOPIC = 1;
     private static final int QUEUE = 2;
     private static final CallContext SHOP =
-            new CallContext("c", new Identity("shop", ""), "", "JAVA", "5", "", "grpc-java", 0, 0);
+            new CallContext("c", new AuthenticationResult("shop", ""), "", "JAVA", "5", "", "grpc-java", 0, 0);
 
     private final InMemoryStateStore store = new InMemoryStateStore();
     private LeaderUnderTest leader = new LeaderUnderTest(store);
-    private Access access = Access.OPEN;
+    private ResourceAuthorizer access = ResourceAuthorizer.OPEN;
 
     private Outcome<Long> send(long sequence, long... dueMillis) {
         return publish(CompactBatches.waiting(9, QUEUE, sequence, dueMillis));
@@ -74,7 +74,7 @@ class CompactWaitingTest {
 
     /** Returns the first ticket. */
     private long hold(long... dueMillis) {
-        leader.commit(new RaiseLevel(1, Feature.LEVEL_KNOWN));
+        leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         return ((Outcome.Done<Long>) send(1, dueMillis)).result();
     }
 
@@ -95,12 +95,13 @@ class CompactWaitingTest {
 
     private EndTransactionsResponse ask(EndTransactionsRequest.Builder request) {
         Queue<Runnable> work = new ArrayDeque<>();
-        TransactionEnds ends =
-                new TransactionEnds("g1", leader.proposals, leader.waiting, leader.bodies, leader.clock, work::add);
+        TransactionResolver ends =
+                new TransactionResolver("g1", leader.proposals, leader.waiting, leader.bodies, leader.clock, work::add);
         Answer answer = new Answer();
-        LeaderCall.reading(
+        LeaderRpcHandler.reading(
                         EndTransactionsRequest.parser(),
-                        ProducerCalls.endTransactions(new EndTransactions(ends, new TopicUse(leader.topics, access))))
+                        ProducerRpcMethods.endTransactions(
+                                new EndTransactionProcessor(ends, new TopicAccessChecker(leader.topics, access))))
                 .handle(SHOP, request.build().toByteString(), answer);
         while (!work.isEmpty()) {
             work.remove().run();
@@ -151,16 +152,16 @@ class CompactWaitingTest {
         return Command.kindOf(entry(leader.raft.status().lastIndex()));
     }
 
-    private WaitingMessage whole(long ticket) {
-        return leader.waiting.find(ticket).flatMap(leader.bodies::whole).orElseThrow();
+    private PendingMessage whole(long ticket) {
+        return leader.waiting.find(ticket).flatMap(leader.bodies::withBytes).orElseThrow();
     }
 
     /** Its client was told by another replica that the level has risen; that one may have stored the batch. */
     @Test
     void aLeaderBelowTheLevelAsksForTheBatchAgain() {
-        leader.commit(new RaiseLevel(1, Feature.BATCH_VERSION_2.level() - 1));
+        leader.commit(new RaiseFeatureLevel(1, Feature.BATCH_VERSION_2.level() - 1));
 
-        assertThat(send(1, 0).refusal()).map(BrokerError::code).contains(ErrorCode.TOO_MANY_REQUESTS);
+        assertThat(send(1, 0).error()).map(BrokerError::code).contains(ErrorCode.TOO_MANY_REQUESTS);
         assertThat(leader.waiting.totals().messages()).isZero();
     }
 
@@ -172,7 +173,7 @@ class CompactWaitingTest {
 
         assertThat(send(1, 0, 0, 0)).isEqualTo(new Outcome.Done<>(first));
         assertThat(leader.waiting.totals().messages()).isEqualTo(3);
-        assertThat(end(request(run(WaitingMessage.ticket(leader.raft.status().lastIndex(), 0), 3, true))))
+        assertThat(end(request(run(PendingMessage.ticket(leader.raft.status().lastIndex(), 0), 3, true))))
                 .as("the entry of the repetition")
                 .containsExactly(0, 1, 2);
         assertThat(delivered()).isEmpty();
@@ -188,7 +189,7 @@ class CompactWaitingTest {
         assertThat(end(request(run(first, 3, true)))).isEmpty();
         assertThat(end(request(run(first, 3, false)))).containsExactly(0, 1, 2);
         assertThat(leader.raft.status().lastIndex()).isEqualTo(released);
-        assertThat(leader.commit(ReleaseCompact.decode(entry(released)), Integer.class))
+        assertThat(leader.commit(EnqueuePendingCompact.decode(entry(released)), Integer.class))
                 .as("by a leader that had not seen it")
                 .isZero();
 
@@ -258,7 +259,7 @@ class CompactWaitingTest {
         assertThat(whole(half + 1).tagHash()).isEqualTo(BytesHash.ofTag("tag1"));
         assertThat(parsed(whole(half + 1).bytes()).getSystemProperties().hasDeliveryTimestamp())
                 .isFalse();
-        assertThat(HoldCompact.decode(entry(WaitingMessage.logIndexOf(half)))
+        assertThat(StorePendingCompact.decode(entry(PendingMessage.logIndexOf(half)))
                         .until(1)
                         .code())
                 .isZero();
@@ -275,9 +276,9 @@ class CompactWaitingTest {
 
     @Test
     void aHostThatWouldSwellEachMessageIsRefused() {
-        leader.commit(new RaiseLevel(1, Feature.LEVEL_KNOWN));
+        leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
 
-        assertThat(sendFrom("ü".repeat(128)).refusal())
+        assertThat(sendFrom("ü".repeat(128)).error())
                 .map(BrokerError::code)
                 .contains(ErrorCode.MESSAGE_PROPERTIES_TOO_LARGE);
         assertThat(leader.waiting.totals().messages()).isZero();
@@ -288,7 +289,7 @@ class CompactWaitingTest {
     void aCommitWhoseMessageCannotBeReadFailsAlone() {
         long lost = hold(0, 0);
         long readable = ((Outcome.Done<Long>) send(2, 0, 0)).result();
-        leader.raft.loseUpTo(WaitingMessage.logIndexOf(lost));
+        leader.raft.loseUpTo(PendingMessage.logIndexOf(lost));
 
         EndTransactionsResponse answer = ask(request(run(readable, 2, true), run(lost, 2, true)));
 
@@ -307,7 +308,7 @@ class CompactWaitingTest {
         hold(0);
         long last = leader.nowMillis.get() + Duration.ofDays(366).toMillis();
 
-        assertThat(send(2, last, last + 1).refusal()).map(BrokerError::code).contains(ErrorCode.ILLEGAL_DELIVERY_TIME);
+        assertThat(send(2, last, last + 1).error()).map(BrokerError::code).contains(ErrorCode.ILLEGAL_DELIVERY_TIME);
         assertThat(send(2, last).isDone()).isTrue();
     }
 

@@ -10,21 +10,21 @@ import io.argosy.broker.LeaderUnderTest;
 import io.argosy.broker.LeaderUnderTest.Answer;
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.api.RecallHandle;
-import io.argosy.broker.leader.core.Access;
+import io.argosy.broker.leader.core.LeaderMemoryBudget;
+import io.argosy.broker.leader.core.LeaderMemoryBudget.Use;
 import io.argosy.broker.leader.core.Leadership;
-import io.argosy.broker.leader.core.TopicUse;
-import io.argosy.broker.leader.core.WorkingMemory;
-import io.argosy.broker.leader.core.WorkingMemory.Use;
+import io.argosy.broker.leader.core.ResourceAuthorizer;
+import io.argosy.broker.leader.core.TopicAccessChecker;
 import io.argosy.broker.leader.publish.CompactBatches;
-import io.argosy.broker.protocol.rocketmq.LeaderCall;
-import io.argosy.broker.protocol.rocketmq.ProducerCalls;
+import io.argosy.broker.protocol.rocketmq.LeaderRpcHandler;
+import io.argosy.broker.protocol.rocketmq.ProducerRpcMethods;
 import io.argosy.broker.state.command.DeleteTopic;
-import io.argosy.broker.state.command.HoldCompact;
-import io.argosy.broker.state.command.RaiseLevel;
+import io.argosy.broker.state.command.RaiseFeatureLevel;
+import io.argosy.broker.state.command.StorePendingCompact;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.message.DeliveryEncoder;
-import io.argosy.broker.state.pending.WaitingMessage;
-import io.argosy.broker.state.pending.WaitingMessages;
+import io.argosy.broker.state.pending.PendingMessage;
+import io.argosy.broker.state.pending.PendingMessageTable;
 import io.argosy.broker.state.queue.StoredMessage;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.proto.v1.ClientReport;
@@ -46,7 +46,7 @@ import io.argosy.proto.v2.Status;
 import io.argosy.proto.v2.SystemProperties;
 import io.argosy.proto.v2.TelemetryCommand;
 import io.argosy.proto.v2.TransactionResolution;
-import io.argosy.raft.Entry;
+import io.argosy.raft.LogEntry;
 import io.argosy.wire.batch.CompactBatch;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -81,18 +81,18 @@ class DelayedMessagesTest implements Leadership {
     private record Task(long atMillis, long number, Runnable run) {}
 
     int level() {
-        return Feature.LEVEL_KNOWN;
+        return Feature.LEVEL_SUPPORTED;
     }
 
     private DelayedMessagesTest raise() {
-        leader.commit(new RaiseLevel(1, level()));
+        leader.commit(new RaiseFeatureLevel(1, level()));
         begin();
         return this;
     }
 
     /** The time is the clock of {@link LeaderUnderTest}. */
     private void begin() {
-        DueMessages made = new DueMessages(
+        DelayedMessageScheduler made = new DelayedMessageScheduler(
                 leader.proposals,
                 this,
                 leader.waiting,
@@ -106,8 +106,8 @@ class DelayedMessagesTest implements Leadership {
         pass(0);
     }
 
-    private Timer timer() {
-        return new Timer() {
+    private ScheduledTaskThread timer() {
+        return new ScheduledTaskThread() {
             @Override
             public void execute(Runnable task) {
                 after(0, task);
@@ -178,15 +178,16 @@ class DelayedMessagesTest implements Leadership {
     private Code end(String transactionId, TransactionResolution resolution) {
         return parsed(
                         EndTransactionResponse.parser(),
-                        handled(ProducerCalls.endTransaction(transactions()), request(transactionId, resolution)))
+                        handled(ProducerRpcMethods.endTransaction(transactions()), request(transactionId, resolution)))
                 .getStatus()
                 .getCode();
     }
 
-    private EndTransactions transactions() {
-        return new EndTransactions(
-                new TransactionEnds("g1", leader.proposals, leader.waiting, leader.bodies, leader.clock, Runnable::run),
-                new TopicUse(leader.topics, Access.OPEN));
+    private EndTransactionProcessor transactions() {
+        return new EndTransactionProcessor(
+                new TransactionResolver(
+                        "g1", leader.proposals, leader.waiting, leader.bodies, leader.clock, Runnable::run),
+                new TopicAccessChecker(leader.topics, ResourceAuthorizer.OPEN));
     }
 
     private static EndTransactionRequest request(String transactionId, TransactionResolution resolution) {
@@ -196,7 +197,7 @@ class DelayedMessagesTest implements Leadership {
                 .build();
     }
 
-    private static <Q> ByteString handled(LeaderCall.OfRequest<Q> call, Q request) {
+    private static <Q> ByteString handled(LeaderRpcHandler.OfRequest<Q> call, Q request) {
         Answer answer = new Answer();
         call.handle(new CallContext("c", "JAVA", "5", "", "grpc-java", 0), request, answer);
         assertThat(answer.bytes()).isNotEmpty();
@@ -219,7 +220,7 @@ class DelayedMessagesTest implements Leadership {
         EndTransactionsResponse answer = parsed(
                 EndTransactionsResponse.parser(),
                 handled(
-                        ProducerCalls.endTransactions(transactions()),
+                        ProducerRpcMethods.endTransactions(transactions()),
                         EndTransactionsRequest.newBuilder()
                                 .addEnds(request(ids.get(0), TransactionResolution.COMMIT))
                                 .addEnds(request(ids.get(0), TransactionResolution.COMMIT))
@@ -259,9 +260,9 @@ class DelayedMessagesTest implements Leadership {
         raise();
         List<String> ids = IntStream.range(0, 100).mapToObj(i -> half("m" + i)).toList();
         List<Runnable> tasks = new ArrayList<>();
-        TransactionEnds ends =
-                new TransactionEnds("g1", leader.proposals, leader.waiting, leader.bodies, leader.clock, tasks::add);
-        List<TransactionEnds.Ended> answers = new ArrayList<>();
+        TransactionResolver ends = new TransactionResolver(
+                "g1", leader.proposals, leader.waiting, leader.bodies, leader.clock, tasks::add);
+        List<TransactionResolver.EndResult> answers = new ArrayList<>();
         long before = leader.raft.status().lastIndex();
 
         for (String id : ids) {
@@ -271,7 +272,7 @@ class DelayedMessagesTest implements Leadership {
             tasks.remove(0).run();
         }
 
-        assertThat(answers).hasSize(100).containsOnly(TransactionEnds.Ended.DONE);
+        assertThat(answers).hasSize(100).containsOnly(TransactionResolver.EndResult.DONE);
         assertThat(delivered()).hasSize(100).doesNotHaveDuplicates();
         assertThat(leader.raft.status().lastIndex() - before).isLessThan(20);
 
@@ -317,12 +318,12 @@ class DelayedMessagesTest implements Leadership {
     void aNewLeaderLooksAgainBeforeItSaysThatThereIsNoSuchTransaction() {
         raise();
         RecallHandle id = RecallHandle.decode(half("a")).orElseThrow();
-        List<Entry> log = leader.raft.entries();
+        List<LogEntry> log = leader.raft.entries();
         LeaderUnderTest elected = new LeaderUnderTest(new InMemoryStateStore(), log.subList(0, log.size() - 1));
         Queue<Runnable> work = new ArrayDeque<>();
-        List<TransactionEnds.Ended> answers = new ArrayList<>();
+        List<TransactionResolver.EndResult> answers = new ArrayList<>();
 
-        new TransactionEnds("g1", elected.proposals, elected.waiting, elected.bodies, elected.clock, work::add)
+        new TransactionResolver("g1", elected.proposals, elected.waiting, elected.bodies, elected.clock, work::add)
                 .end(id, true, answers::add);
         work.remove().run();
         elected.machine.apply(log.subList(log.size() - 1, log.size()));
@@ -330,26 +331,28 @@ class DelayedMessagesTest implements Leadership {
             work.remove().run();
         }
 
-        assertThat(answers).as("so that the call is made again").containsExactly(TransactionEnds.Ended.NOT_LEADER);
+        assertThat(answers)
+                .as("so that the call is made again")
+                .containsExactly(TransactionResolver.EndResult.NOT_LEADER);
     }
 
-    private final WorkingMemory memory = new WorkingMemory(4 << 20);
+    private final LeaderMemoryBudget memory = new LeaderMemoryBudget(4 << 20);
 
-    private OrphanChecks checks() {
-        return new OrphanChecks(
+    private TransactionCheckScheduler checks() {
+        return new TransactionCheckScheduler(
                 "g1",
                 this,
                 leader.waiting,
                 leader.bodies,
                 leader.topics,
                 new DeliveryEncoder("h"),
-                ProducerCalls::statusCheck,
+                ProducerRpcMethods::statusCheck,
                 memory.of(Use.PRODUCER_QUESTIONS),
                 leader.clock,
                 timer());
     }
 
-    private List<ProducerQuestion> questions(OrphanChecks checks, ClientReport.Builder report) {
+    private List<ProducerQuestion> questions(TransactionCheckScheduler checks, ClientReport.Builder report) {
         List<ProducerQuestion> questions = new ArrayList<>();
         checks.next(report.build(), questions::addAll);
         pass(0);
@@ -368,14 +371,14 @@ class DelayedMessagesTest implements Leadership {
         return questions.stream().map(ProducerQuestion::getNumber).toList();
     }
 
-    private WaitingMessage waiting(long ticket) {
+    private PendingMessage waiting(long ticket) {
         return leader.waiting.find(ticket).orElseThrow();
     }
 
     @Test
     void aQuestionGoesToAReplicaWithAProducerOfTheUser() {
         raise();
-        OrphanChecks checks = checks();
+        TransactionCheckScheduler checks = checks();
         leader.user = "shop";
         half("a");
         leader.user = "";
@@ -400,7 +403,7 @@ class DelayedMessagesTest implements Leadership {
     @Test
     void producersAreAskedHowATransactionEnded() throws InvalidProtocolBufferException {
         raise();
-        OrphanChecks checks = checks();
+        TransactionCheckScheduler checks = checks();
         String id = half("a");
         long begin = leader.nowMillis.get();
         List<Long> asked = new ArrayList<>();
@@ -419,15 +422,16 @@ class DelayedMessagesTest implements Leadership {
             pass(1000);
         }
 
-        assertThat(asked).hasSize(OrphanChecks.CHECKS);
-        assertThat(asked.get(0)).isEqualTo(OrphanChecks.FIRST_MILLIS);
-        assertThat(asked.get(1) - asked.get(0)).isBetween(OrphanChecks.NEXT_MILLIS, OrphanChecks.NEXT_MILLIS + 1000);
+        assertThat(asked).hasSize(TransactionCheckScheduler.CHECKS);
+        assertThat(asked.get(0)).isEqualTo(TransactionCheckScheduler.FIRST_MILLIS);
+        assertThat(asked.get(1) - asked.get(0))
+                .isBetween(TransactionCheckScheduler.NEXT_MILLIS, TransactionCheckScheduler.NEXT_MILLIS + 1000);
         assertThat(memory.of(Use.PRODUCER_QUESTIONS).bytes()).isZero();
         assertThat(end(id, TransactionResolution.COMMIT)).isEqualTo(Code.OK);
     }
 
     private static Message.Builder immune(String id, String seconds) {
-        return halfMessage(id).putUserProperties(CheckImmunity.PROPERTY, seconds);
+        return halfMessage(id).putUserProperties(TransactionCheckImmunity.PROPERTY, seconds);
     }
 
     private static Message checked(ProducerQuestion question) {
@@ -439,7 +443,7 @@ class DelayedMessagesTest implements Leadership {
     @Test
     void theFirstCheckWaitsForTheImmunityOfItsMessageAlsoAfterAFailover() {
         raise();
-        OrphanChecks checks = checks();
+        TransactionCheckScheduler checks = checks();
         long ticket = RecallHandle.decode(half(immune("property", "100")))
                 .orElseThrow()
                 .ticket();
@@ -467,7 +471,7 @@ class DelayedMessagesTest implements Leadership {
             for (ProducerQuestion question : questions) {
                 firstSeconds.putIfAbsent(checked(question).getSystemProperties().getMessageId(), second);
                 if (question.getNumber() == ticket) {
-                    counts.add(checked(question).getUserPropertiesOrThrow(OrphanChecks.CHECK_TIMES));
+                    counts.add(checked(question).getUserPropertiesOrThrow(TransactionCheckScheduler.CHECK_TIMES));
                 }
             }
             pass(1000);
@@ -481,14 +485,14 @@ class DelayedMessagesTest implements Leadership {
     @Test
     void aTransactionThatEndsDuringItsImmunityFreesItsMemory() {
         raise();
-        OrphanChecks checks = checks();
+        TransactionCheckScheduler checks = checks();
         String id = half(immune("a", "900"));
-        pass(OrphanChecks.FIRST_MILLIS);
+        pass(TransactionCheckScheduler.FIRST_MILLIS);
         assertThat(questions(checks, report(List.of("bills"), List.of()))).isEmpty();
         assertThat(memory.of(Use.PRODUCER_QUESTIONS).bytes()).isPositive();
 
         assertThat(end(id, TransactionResolution.COMMIT)).isEqualTo(Code.OK);
-        pass(OrphanChecks.NEXT_MILLIS);
+        pass(TransactionCheckScheduler.NEXT_MILLIS);
 
         assertThat(questions(checks, report(List.of("bills"), List.of()))).isEmpty();
         assertThat(memory.of(Use.PRODUCER_QUESTIONS).bytes()).isZero();
@@ -497,15 +501,15 @@ class DelayedMessagesTest implements Leadership {
     @Test
     void manyImmuneTransactionsTakeBoundedMemoryAndDelayNoOtherTopic() {
         raise();
-        OrphanChecks checks = checks();
-        int count = OpenTransactions.IMMUNE_MAX + 10;
+        TransactionCheckScheduler checks = checks();
+        int count = TransactionCheckTracker.IMMUNE_MAX + 10;
         SendMessageRequest.Builder many = SendMessageRequest.newBuilder();
         for (int i = 0; i < count; i++) {
             many.addMessages(immune("m" + i, "20"));
         }
         assertThat(leader.send(many.build()).getStatus().getCode()).isEqualTo(Code.OK);
         half(halfMessage("other").setTopic(Resource.newBuilder().setName("others")));
-        pass(OrphanChecks.FIRST_MILLIS);
+        pass(TransactionCheckScheduler.FIRST_MILLIS);
         List<String> topics = List.of("bills", "others");
 
         assertThat(questions(checks, report(topics, List.of()))).isEmpty();
@@ -513,7 +517,7 @@ class DelayedMessagesTest implements Leadership {
                 .extracting(ProducerQuestion::getTopic)
                 .containsExactly("others");
         assertThat(memory.of(Use.PRODUCER_QUESTIONS).bytes())
-                .isEqualTo((OpenTransactions.IMMUNE_MAX + 1L) * OpenTransactions.TRANSACTION_BYTES);
+                .isEqualTo((TransactionCheckTracker.IMMUNE_MAX + 1L) * TransactionCheckTracker.TRANSACTION_BYTES);
 
         pass(20_000);
         List<Long> all = new ArrayList<>();
@@ -528,16 +532,16 @@ class DelayedMessagesTest implements Leadership {
     @Test
     void theOpenTransactionsOfOneUserDelayNoCheckOfAnother() {
         raise();
-        WorkingMemory.Account account = memory.of(Use.PRODUCER_QUESTIONS);
-        account.takeAnyway(memory.maxBytes() / 2 - 10L * OpenTransactions.TRANSACTION_BYTES);
-        OrphanChecks checks = checks();
+        LeaderMemoryBudget.Account account = memory.of(Use.PRODUCER_QUESTIONS);
+        account.forceTake(memory.maxBytes() / 2 - 10L * TransactionCheckTracker.TRANSACTION_BYTES);
+        TransactionCheckScheduler checks = checks();
         leader.user = "greedy";
         for (int i = 0; i < 20; i++) {
             half("m" + i);
         }
         leader.user = "modest";
         half(halfMessage("other").setTopic(Resource.newBuilder().setName("others")));
-        pass(OrphanChecks.FIRST_MILLIS);
+        pass(TransactionCheckScheduler.FIRST_MILLIS);
 
         assertThat(questions(checks, report(List.of("bills", "others"), List.of())))
                 .extracting(ProducerQuestion::getUser)
@@ -547,7 +551,7 @@ class DelayedMessagesTest implements Leadership {
     @Test
     void onlyWhatAProducerGotCountsAsAsked() {
         raise();
-        OrphanChecks checks = checks();
+        TransactionCheckScheduler checks = checks();
         half("a");
         pass(Duration.ofMinutes(20).toMillis());
         assertThat(questions(checks, report(List.of("others"), List.of()))).isEmpty();
@@ -569,29 +573,29 @@ class DelayedMessagesTest implements Leadership {
         assertThat(questions(checks, report(List.of("bills"), List.of(ticket)))).isEmpty();
         questions(checks, report(List.of(), List.of(ticket)));
         assertThat(checks.checks(waiting(ticket))).as("told twice").isEqualTo(1);
-        assertThat(checks.nextCheckMillis(waiting(ticket))).isEqualTo(OrphanChecks.NEXT_MILLIS);
+        assertThat(checks.nextCheckMillis(waiting(ticket))).isEqualTo(TransactionCheckScheduler.NEXT_MILLIS);
     }
 
     /** Even if there is no room to remember all of them at once, and with messages that would fill any heap. */
     @Test
     void eachTransactionIsAskedAboutThoughLittleMemoryIsLeft() {
         raise();
-        int room = (int) (memory.maxBytes() / 2 / OpenTransactions.TRANSACTION_BYTES);
-        memory.of(Use.PRODUCER_QUESTIONS).takeAnyway((room - 10L) * OpenTransactions.TRANSACTION_BYTES);
-        OrphanChecks checks = checks();
+        int room = (int) (memory.maxBytes() / 2 / TransactionCheckTracker.TRANSACTION_BYTES);
+        memory.of(Use.PRODUCER_QUESTIONS).forceTake((room - 10L) * TransactionCheckTracker.TRANSACTION_BYTES);
+        TransactionCheckScheduler checks = checks();
         Map<Long, String> open = new HashMap<>();
         for (int i = 0; i < 50; i++) {
             String id = half("m" + i);
             open.put(RecallHandle.decode(id).orElseThrow().ticket(), id);
         }
-        pass(OrphanChecks.FIRST_MILLIS);
+        pass(TransactionCheckScheduler.FIRST_MILLIS);
 
         List<Long> numbers = List.of();
         for (int i = 0; i < 100 && !open.isEmpty(); i++) {
             numbers = numbers(questions(checks, report(List.of("bills"), numbers)));
             assertThat(numbers).hasSizeLessThanOrEqualTo(10);
             numbers.forEach(ticket -> end(String.valueOf(open.remove(ticket)), TransactionResolution.COMMIT));
-            pass(OrphanChecks.NEXT_MILLIS);
+            pass(TransactionCheckScheduler.NEXT_MILLIS);
         }
 
         assertThat(open).isEmpty();
@@ -600,11 +604,11 @@ class DelayedMessagesTest implements Leadership {
     @Test
     void aLongListGoesInAnswersOfBoundedSize() {
         raise();
-        OrphanChecks checks = checks();
+        TransactionCheckScheduler checks = checks();
         for (int i = 0; i < 2500; i++) {
             half("m" + i);
         }
-        pass(OrphanChecks.FIRST_MILLIS);
+        pass(TransactionCheckScheduler.FIRST_MILLIS);
 
         List<Integer> sizes = new ArrayList<>();
         List<Long> numbers = List.of();
@@ -641,10 +645,10 @@ class DelayedMessagesTest implements Leadership {
     @Test
     void aNewLeaderAsksAtOnce() {
         raise();
-        OrphanChecks checks = checks();
+        TransactionCheckScheduler checks = checks();
         half("a");
         leads = false;
-        pass(OrphanChecks.FIRST_MILLIS + 3000);
+        pass(TransactionCheckScheduler.FIRST_MILLIS + 3000);
         assertThat(questions(checks, report(List.of("bills"), List.of()))).isEmpty();
 
         leads = true;
@@ -656,12 +660,12 @@ class DelayedMessagesTest implements Leadership {
     @Test
     void anOlderReplicaGetsQuestionsAsBefore() {
         raise();
-        OrphanChecks checks = checks();
+        TransactionCheckScheduler checks = checks();
         half("a");
-        pass(OrphanChecks.FIRST_MILLIS);
+        pass(TransactionCheckScheduler.FIRST_MILLIS);
 
         assertThat(questions(checks, ClientReport.newBuilder())).hasSize(1);
-        pass(OrphanChecks.NEXT_MILLIS - 1);
+        pass(TransactionCheckScheduler.NEXT_MILLIS - 1);
         assertThat(questions(checks, ClientReport.newBuilder().setHeardQuestion(7)))
                 .isEmpty();
         pass(1);
@@ -677,16 +681,19 @@ class DelayedMessagesTest implements Leadership {
         }
         long dueMillis = leader.nowMillis.get() + 4000;
 
-        assertThat(NextMessages.of(leader.waiting, message -> true, WaitingMessage::ticket, 2, 3)
+        assertThat(UpcomingDelayedMessages.of(leader.waiting, message -> true, PendingMessage::ticket, 2, 3)
                         .messages())
                 .hasSize(2);
-        assertThat(NextMessages.of(leader.waiting, message -> message.topicId() == 1, WaitingMessage::ticket, 10, 5))
+        assertThat(UpcomingDelayedMessages.of(
+                        leader.waiting, message -> message.topicId() == 1, PendingMessage::ticket, 10, 5))
                 .satisfies(all -> assertThat(all.messages()).hasSize(5))
-                .satisfies(all -> assertThat(all.lookedToMillis()).isEmpty());
-        assertThat(NextMessages.of(leader.waiting, message -> message.topicId() == 1, WaitingMessage::ticket, 10, 3))
+                .satisfies(all -> assertThat(all.scanEndMillis()).isEmpty());
+        assertThat(UpcomingDelayedMessages.of(
+                        leader.waiting, message -> message.topicId() == 1, PendingMessage::ticket, 10, 3))
                 .satisfies(some -> assertThat(some.messages()).hasSize(3))
-                .satisfies(some -> assertThat(some.lookedToMillis()).hasValue(dueMillis));
-        assertThat(NextMessages.of(leader.waiting, message -> message.topicId() == 2, WaitingMessage::ticket, 10, 3)
+                .satisfies(some -> assertThat(some.scanEndMillis()).hasValue(dueMillis));
+        assertThat(UpcomingDelayedMessages.of(
+                                leader.waiting, message -> message.topicId() == 2, PendingMessage::ticket, 10, 3)
                         .messages())
                 .isEmpty();
     }
@@ -717,12 +724,12 @@ class DelayedMessagesTest implements Leadership {
 
     private RecallMessageResponse recall(String handle) {
         Answer answer = new Answer();
-        RecallMessage call = new RecallMessage(
+        DelayedMessageRecaller call = new DelayedMessageRecaller(
                 leader.proposals,
-                new TopicUse(leader.topics, Access.OPEN),
-                new Delays("g1", leader.features, leader.waiting, () -> true),
+                new TopicAccessChecker(leader.topics, ResourceAuthorizer.OPEN),
+                new DelayedMessagePolicy("g1", leader.features, leader.waiting, () -> true),
                 leader.clock);
-        LeaderCall.reading(RecallMessageRequest.parser(), ProducerCalls.recallMessage(call))
+        LeaderRpcHandler.reading(RecallMessageRequest.parser(), ProducerRpcMethods.recallMessage(call))
                 .handle(
                         new CallContext("c", "JAVA", "5", "", "grpc-java", 0),
                         RecallMessageRequest.newBuilder()
@@ -771,7 +778,7 @@ class DelayedMessagesTest implements Leadership {
         assertThat(delivered()).containsExactly("b");
         pass(1);
         assertThat(delivered()).containsExactlyInAnyOrder("a", "b");
-        assertThat(leader.waiting.totals()).isEqualTo(new WaitingMessages.Totals(0, 0));
+        assertThat(leader.waiting.totals()).isEqualTo(new PendingMessageTable.Totals(0, 0));
         assertThat(handle("now", -5)).isEmpty();
         assertThat(delivered()).hasSize(3);
     }
@@ -785,9 +792,9 @@ class DelayedMessagesTest implements Leadership {
         leader = new LeaderUnderTest(new InMemoryStateStore(), cutOff.raft.entries());
         handle("brought", 1_000);
         leader.store.snapshot(snapshot);
-        List<Entry> itsLog = leader.raft.entries();
+        List<LogEntry> itsLog = leader.raft.entries();
         leader = cutOff;
-        leader.commit(new RaiseLevel(1, Feature.LEVEL_KNOWN)); // Its log ends where the snapshot does.
+        leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED)); // Its log ends where the snapshot does.
         pass(5_000);
 
         lead(false);
@@ -900,22 +907,22 @@ class DelayedMessagesTest implements Leadership {
     @Test
     void whatCannotBeReadComesLaterAndHoldsUpNothing() {
         raise();
-        leader.commit(new RaiseLevel(1, Feature.LEVEL_KNOWN));
+        leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         handle("a", 100);
         String transaction = half("b");
         long lastMissing = leader.raft.status().lastIndex();
         handle("c", 200);
         leader.raft.loseUpTo(lastMissing);
-        OrphanChecks checks = checks();
+        TransactionCheckScheduler checks = checks();
         ClientReport.Builder report = ClientReport.newBuilder();
 
-        pass(OrphanChecks.FIRST_MILLIS);
+        pass(TransactionCheckScheduler.FIRST_MILLIS);
         assertThat(end(transaction, TransactionResolution.COMMIT)).isEqualTo(Code.TOO_MANY_REQUESTS);
         assertThat(questions(checks, report)).isEmpty();
         assertThat(delivered()).containsExactly("c");
 
         leader.raft.loseUpTo(0);
-        pass(OrphanChecks.NEXT_MILLIS);
+        pass(TransactionCheckScheduler.NEXT_MILLIS);
         assertThat(questions(checks, report)).hasSize(1);
         assertThat(end(transaction, TransactionResolution.COMMIT)).isEqualTo(Code.OK);
         assertThat(delivered()).containsExactlyInAnyOrder("a", "b", "c");
@@ -925,17 +932,17 @@ class DelayedMessagesTest implements Leadership {
     @Test
     void manyThatCannotBeReadHoldUpNeitherDeliveriesNorQuestions() {
         raise();
-        leader.commit(new RaiseLevel(1, Feature.LEVEL_KNOWN));
+        leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         half("lost");
         long now = leader.nowMillis.get();
         long[] times = new long[33_000];
-        Arrays.fill(times, now + OrphanChecks.FIRST_MILLIS - 1);
+        Arrays.fill(times, now + TransactionCheckScheduler.FIRST_MILLIS - 1);
         CompactBatch batch = CompactBatch.of(CompactBatches.command(CompactBatches.waiting(9, 0, 1, times), now, 1));
-        leader.raft.loseUpTo(leader.commit(new HoldCompact(now, "", "bills", batch)));
-        handle("a", OrphanChecks.FIRST_MILLIS);
+        leader.raft.loseUpTo(leader.commit(new StorePendingCompact(now, "", "bills", batch)));
+        handle("a", TransactionCheckScheduler.FIRST_MILLIS);
         half("b");
 
-        pass(OrphanChecks.FIRST_MILLIS);
+        pass(TransactionCheckScheduler.FIRST_MILLIS);
         assertThat(delivered()).containsExactly("a");
         assertThat(questions(checks(), ClientReport.newBuilder())).hasSize(1);
 

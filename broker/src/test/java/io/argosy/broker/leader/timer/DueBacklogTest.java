@@ -6,8 +6,8 @@ import io.argosy.broker.LeaderUnderTest;
 import io.argosy.broker.leader.core.Leadership;
 import io.argosy.broker.leader.publish.CompactBatches;
 import io.argosy.broker.state.command.CreateTopic;
-import io.argosy.broker.state.command.HoldCompact;
-import io.argosy.broker.state.command.RaiseLevel;
+import io.argosy.broker.state.command.RaiseFeatureLevel;
+import io.argosy.broker.state.command.StorePendingCompact;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.broker.state.store.StateStore;
@@ -24,7 +24,7 @@ import java.util.function.BiPredicate;
 import org.junit.jupiter.api.Test;
 
 /** Delayed messages that are due at the same moment, and fill several windows of releases. Runs in virtual time. */
-class DueBacklogTest implements Leadership, Timer {
+class DueBacklogTest implements Leadership, ScheduledTaskThread {
 
     private static final int ENTRIES = 1024;
     private static final int MESSAGES_PER_ENTRY = 8;
@@ -56,14 +56,14 @@ class DueBacklogTest implements Leadership, Timer {
         producersSend = true;
 
         long first = releasedInOneCommit();
-        assertThat(first * BODY_BYTES).isBetween(1L << 20, ReleasePacer.SHARED_WINDOW_BYTES);
+        assertThat(first * BODY_BYTES).isBetween(1L << 20, DelayedDeliveryPacer.SHARED_WINDOW_BYTES);
 
         pass(COMMIT_MILLIS - 1);
         assertThat(released()).as("during the pause").isEqualTo(first);
-        assertThat(releasedInOneCommit() * BODY_BYTES).isBetween(1L << 20, ReleasePacer.SHARED_WINDOW_BYTES);
+        assertThat(releasedInOneCommit() * BODY_BYTES).isBetween(1L << 20, DelayedDeliveryPacer.SHARED_WINDOW_BYTES);
 
         producersSend = false;
-        pass(ReleasePacer.IDLE_MILLIS);
+        pass(DelayedDeliveryPacer.IDLE_MILLIS);
         assertThat(released()).isEqualTo(MESSAGES);
     }
 
@@ -82,20 +82,20 @@ class DueBacklogTest implements Leadership, Timer {
 
     @Test
     void aPauseEndsWhenTheClockIsSetBack() {
-        ReleasePacer pacer = new ReleasePacer(() -> ++sendCount);
-        pacer.proposed(1, ReleasePacer.SHARED_WINDOW_BYTES);
+        DelayedDeliveryPacer pacer = new DelayedDeliveryPacer(() -> ++sendCount);
+        pacer.proposed(1, DelayedDeliveryPacer.SHARED_WINDOW_BYTES);
         assertThat(pacer.freeBytes(100_000)).isZero();
-        pacer.completed(1, ReleasePacer.SHARED_WINDOW_BYTES);
+        pacer.completed(1, DelayedDeliveryPacer.SHARED_WINDOW_BYTES);
 
         assertThat(pacer.freeBytes(101_000)).isZero();
-        assertThat(pacer.pauseMillis(101_000)).isEqualTo(ReleasePacer.PAUSE_MILLIS_MAX);
-        assertThat(pacer.freeBytes(50_000)).isEqualTo(ReleasePacer.SHARED_WINDOW_BYTES);
+        assertThat(pacer.pauseMillis(101_000)).isEqualTo(DelayedDeliveryPacer.PAUSE_MILLIS_MAX);
+        assertThat(pacer.freeBytes(50_000)).isEqualTo(DelayedDeliveryPacer.SHARED_WINDOW_BYTES);
     }
 
     /** All messages are due in one millisecond. */
     private void holdBacklog() {
         long now = leader.nowMillis.get();
-        leader.commit(new RaiseLevel(1, Feature.LEVEL_KNOWN));
+        leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         leader.commit(new CreateTopic(now, "bills", 8, CreateTopic.RETENTION_DEFAULT));
         for (int entry = 0; entry < ENTRIES; entry++) {
             CompactBatchBuilder builder = new CompactBatchBuilder(new byte[32 << 10], "there");
@@ -104,9 +104,10 @@ class DueBacklogTest implements Leadership, Timer {
                 builder.due(now + 1);
             }
             byte[] sealed = CompactBatches.sealed(builder, entry + 1, entry % 8, 1);
-            leader.commit(new HoldCompact(now, "", "bills", CompactBatch.of(CompactBatches.command(sealed, now, 1))));
+            leader.commit(
+                    new StorePendingCompact(now, "", "bills", CompactBatch.of(CompactBatches.command(sealed, now, 1))));
         }
-        var unused = new DueMessages(
+        var unused = new DelayedMessageScheduler(
                 leader.proposals,
                 this,
                 leader.waiting,

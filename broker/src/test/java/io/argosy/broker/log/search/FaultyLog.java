@@ -1,7 +1,7 @@
 package io.argosy.broker.log.search;
 
-import io.argosy.raft.Entry;
-import io.argosy.raft.RaftNode.DamagedEntryException;
+import io.argosy.raft.LogEntry;
+import io.argosy.raft.RaftNode.CorruptEntryException;
 import io.argosy.raft.RaftNode.LogReader;
 import java.util.List;
 import java.util.Optional;
@@ -29,26 +29,26 @@ final class FaultyLog implements LogReader {
     }
 
     @Override
-    public long indexBehind(long bytes) {
-        return whole.indexBehind(bytes);
+    public long indexAfterBytes(long bytes) {
+        return whole.indexAfterBytes(bytes);
     }
 
     @Override
-    public Optional<Entry> cached(long index) {
+    public Optional<LogEntry> cached(long index) {
         return damaged.contains(index) || index < uncachedBelow ? Optional.empty() : whole.cached(index);
     }
 
     @Override
-    public CompletableFuture<List<Entry>> read(long fromIndex, int bytesMax) {
+    public CompletableFuture<List<LogEntry>> read(long fromIndex, int bytesMax) {
         return damaged.contains(fromIndex)
-                ? CompletableFuture.failedFuture(new DamagedEntryException("entry " + fromIndex))
+                ? CompletableFuture.failedFuture(new CorruptEntryException("entry " + fromIndex))
                 : whole.read(fromIndex, bytesMax);
     }
 
     @Override
-    public List<Entry> readBlocking(long fromIndex, int bytesMax) {
+    public List<LogEntry> readBlocking(long fromIndex, int bytesMax) {
         if (damaged.contains(fromIndex)) {
-            throw new DamagedEntryException("entry " + fromIndex);
+            throw new CorruptEntryException("entry " + fromIndex);
         }
         diskReads.incrementAndGet();
         return whole.readBlocking(fromIndex, 1);

@@ -9,27 +9,27 @@ import com.google.protobuf.Timestamp;
 import io.argosy.broker.LeaderUnderTest;
 import io.argosy.broker.leader.publish.CompactBatches;
 import io.argosy.broker.log.MessageLog;
-import io.argosy.broker.state.command.Hold;
-import io.argosy.broker.state.command.HoldCompact;
-import io.argosy.broker.state.command.Keep;
+import io.argosy.broker.state.command.CancelPendingMessage;
+import io.argosy.broker.state.command.ConditionalEnqueue;
+import io.argosy.broker.state.command.CopyPendingToStore;
+import io.argosy.broker.state.command.EnqueueCondition;
+import io.argosy.broker.state.command.EnqueuePendingCompact;
 import io.argosy.broker.state.command.PublishBatch;
-import io.argosy.broker.state.command.PublishMulti;
-import io.argosy.broker.state.command.RaiseLevel;
-import io.argosy.broker.state.command.Release;
-import io.argosy.broker.state.command.ReleaseCompact;
-import io.argosy.broker.state.command.Until;
-import io.argosy.broker.state.command.Withdraw;
+import io.argosy.broker.state.command.PublishMultiQueue;
+import io.argosy.broker.state.command.RaiseFeatureLevel;
+import io.argosy.broker.state.command.StorePending;
+import io.argosy.broker.state.command.StorePendingCompact;
 import io.argosy.broker.state.feature.Feature;
-import io.argosy.broker.state.filter.Filter;
+import io.argosy.broker.state.filter.MessageFilter;
 import io.argosy.broker.state.group.ConsumeCommand;
 import io.argosy.broker.state.group.ConsumeCommand.QueueChange;
+import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.group.Lease;
 import io.argosy.broker.state.group.ProgressChange;
-import io.argosy.broker.state.group.QueueRef;
-import io.argosy.broker.state.pending.WaitingMessage;
+import io.argosy.broker.state.pending.PendingMessage;
 import io.argosy.broker.state.queue.PublishOutcome;
 import io.argosy.broker.state.queue.QueueReader;
-import io.argosy.broker.state.release.ReleaseApplier;
+import io.argosy.broker.state.release.ConditionalEnqueueApplier;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.proto.v2.Code;
@@ -38,7 +38,7 @@ import io.argosy.proto.v2.MessageType;
 import io.argosy.proto.v2.Resource;
 import io.argosy.proto.v2.SendMessageRequest;
 import io.argosy.proto.v2.SystemProperties;
-import io.argosy.raft.Entry;
+import io.argosy.raft.LogEntry;
 import io.argosy.raft.storage.FileSystemDisk;
 import io.argosy.wire.batch.CompactBatch;
 import io.argosy.wire.batch.CompactBatchBuilder;
@@ -126,7 +126,7 @@ class MessageSearchTest {
                 indexer.get(),
                 leader.raft,
                 messageLog,
-                new MessageSearch.Stored(
+                new MessageSearch.SearchSources(
                         leader.topics, leader.queues, new QueueReader(messageLog, leader.topics), leader.waiting),
                 nanoClock);
     }
@@ -136,7 +136,7 @@ class MessageSearchTest {
         MessageSearch search = search();
         await().atMost(PATIENCE)
                 .until(() -> search.index().files().parts().values().stream()
-                                .mapToLong(Part::logBytes)
+                                .mapToLong(IndexedLogRange::logBytes)
                                 .sum()
                         > leader.raft.status().logBytes() - 3 * PART_BYTES);
     }
@@ -168,12 +168,12 @@ class MessageSearchTest {
     /** As our own clients send them. */
     private void sendBatch(String topic, int first, List<String> keys) {
         ByteBuffer payload = batch(topic, 0, first, keys).bytes();
-        leader.raft.propose(payload, Entry.crcOf(payload), result -> {});
+        leader.raft.propose(payload, LogEntry.crcOf(payload), result -> {});
     }
 
     /** In one entry, each message in a batch of its own, for alternating queues. */
     private void sendToManyQueues(String topic, int first, List<String> keys) {
-        leader.commit(new PublishMulti(
+        leader.commit(new PublishMultiQueue(
                 leader.nowMillis.get(),
                 IntStream.range(0, keys.size())
                         .mapToObj(i -> batch(topic, i % 3, first + i, List.of(keys.get(i))))
@@ -189,7 +189,7 @@ class MessageSearchTest {
                     List.of(key),
                     Map.of());
         }
-        byte[] batch = builder.seal(new CompactBatchBuilder.Labels(
+        byte[] batch = builder.seal(new CompactBatchBuilder.HeaderFields(
                         queueId, 7, first + 1, 1_700_000_000_000L, MessageIds.seconds(1_700_000_000_000L), first))
                 .toByteBuffer()
                 .array();
@@ -201,11 +201,12 @@ class MessageSearchTest {
         return CompactBatch.of(ByteBuffer.wrap(batch));
     }
 
-    private Query query(String topic, String key, boolean newestFirst, int limit, String next) {
-        return new Query("", Set.of(topicId(topic)), key, Filter.ALL, 0, Long.MAX_VALUE, newestFirst, limit, next);
+    private MessageSearchQuery query(String topic, String key, boolean newestFirst, int limit, String next) {
+        return new MessageSearchQuery(
+                "", Set.of(topicId(topic)), key, MessageFilter.ALL, 0, Long.MAX_VALUE, newestFirst, limit, next);
     }
 
-    private static String idOf(Found message) {
+    private static String idOf(MessageSearchHit message) {
         try {
             return Message.parseFrom(message.bytes()).getSystemProperties().getMessageId();
         } catch (IOException e) {
@@ -321,7 +322,8 @@ class MessageSearchTest {
     }
 
     private MessageSearch.Page inTopics(Set<Integer> topicIds, String key) {
-        return search().find(new Query("", topicIds, key, Filter.ALL, 0, Long.MAX_VALUE, false, 100, ""));
+        return search().find(new MessageSearchQuery(
+                "", topicIds, key, MessageFilter.ALL, 0, Long.MAX_VALUE, false, 100, ""));
     }
 
     @Test
@@ -346,7 +348,7 @@ class MessageSearchTest {
         send("orders", 1, "order-1");
         send("bills", 2, "order-1");
         // It has one of the two, so that the answer tells whether it was asked, and how.
-        ByteBuffer filter = Bloom.of(new long[] {Marks.ofKeyInTopic(topicId("bills"), "order-1")}, 1);
+        ByteBuffer filter = BloomFilter.of(new long[] {SearchIndexHashes.ofKeyInTopic(topicId("bills"), "order-1")}, 1);
         ByteBuffer file = ByteBuffer.allocate(60 + filter.remaining())
                 .putInt(0x41525131)
                 .putLong(1)
@@ -354,8 +356,8 @@ class MessageSearchTest {
                 .put(new byte[24])
                 .putInt(filter.remaining())
                 .putInt(0)
-                .putInt(Entry.crcOf(filter));
-        file.putInt(Entry.crcOf(file.slice(0, 56))).put(filter);
+                .putInt(LogEntry.crcOf(filter));
+        file.putInt(LogEntry.crcOf(file.slice(0, 56))).put(filter);
         Files.write(folder.resolve("0000000001.filters"), file.array());
 
         assertThat(inTopics(Set.of(topicId("orders"), topicId("bills")), "order-1")
@@ -377,11 +379,13 @@ class MessageSearchTest {
         assertThat(search().find(ofId(id)).messages())
                 .extracting(MessageSearchTest::idOf)
                 .containsExactly(id);
-        assertThat(life(id).events()).extracting(Life.Event::what).containsExactly(Life.What.STORED);
+        assertThat(life(id).events())
+                .extracting(MessageHistory.Event::what)
+                .containsExactly(MessageHistory.EventType.STORED);
     }
 
-    private static Query ofId(String id) {
-        return new Query(id, Set.of(), "", Filter.ALL, 0, Long.MAX_VALUE, false, 100, "");
+    private static MessageSearchQuery ofId(String id) {
+        return new MessageSearchQuery(id, Set.of(), "", MessageFilter.ALL, 0, Long.MAX_VALUE, false, 100, "");
     }
 
     @Test
@@ -394,15 +398,16 @@ class MessageSearchTest {
         send("orders", 0x12, "c");
         int topicId = leader.topics.topic("orders").orElseThrow().topicId();
 
-        assertThat(search().find(new Query("", Set.of(topicId), "", Filter.ALL, from, from + 1, true, 9, ""))
+        assertThat(search().find(new MessageSearchQuery(
+                                "", Set.of(topicId), "", MessageFilter.ALL, from, from + 1, true, 9, ""))
                         .messages())
                 .extracting(MessageSearchTest::idOf)
                 .containsExactly(id(0x11));
-        assertThat(search().find(new Query(
+        assertThat(search().find(new MessageSearchQuery(
                                 "",
                                 Set.of(topicId),
                                 "",
-                                Filter.ofSql("number = '0012'"),
+                                MessageFilter.ofSql("number = '0012'"),
                                 0,
                                 Long.MAX_VALUE,
                                 false,
@@ -420,7 +425,8 @@ class MessageSearchTest {
         long later = leader.nowMillis.get() + 1000;
 
         for (boolean newestFirst : List.of(true, false)) {
-            assertThat(search().find(new Query("", Set.of(topicId), "4711", Filter.ALL, 0, later, newestFirst, 9, ""))
+            assertThat(search().find(new MessageSearchQuery(
+                                    "", Set.of(topicId), "4711", MessageFilter.ALL, 0, later, newestFirst, 9, ""))
                             .messages())
                     .extracting(MessageSearchTest::idOf)
                     .containsExactly(id(0x10));
@@ -429,13 +435,13 @@ class MessageSearchTest {
 
     @Test
     void theLifeOfAMessageIsToldWithAllThatGroupsDidWithIt() {
-        leader.commit(new RaiseLevel(1, Feature.LEVEL_KNOWN));
+        leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         send("orders", 1, "4711");
         send("orders", 1, "4711");
         int topicId = leader.topics.topic("orders").orElseThrow().topicId();
         int queueId = search().find(ofId(id(1))).messages().get(0).queueId();
-        QueueRef billing = new QueueRef("billing", topicId, queueId);
-        QueueRef audit = new QueueRef("audit", topicId, queueId);
+        GroupQueueKey billing = new GroupQueueKey("billing", topicId, queueId);
+        GroupQueueKey audit = new GroupQueueKey("audit", topicId, queueId);
         consume(billing, new ProgressChange.Opened(0));
         consume(audit, new ProgressChange.Opened(0));
         long now = leader.nowMillis.get();
@@ -444,28 +450,30 @@ class MessageSearchTest {
         consume(billing, new ProgressChange.Leased(0, 1, new Lease(2, now + 1000, 6, "c2", 0, true)));
         consume(billing, new ProgressChange.Acked(0, 1));
 
-        Life life = life(id(1));
+        MessageHistory life = life(id(1));
 
         assertThat(life.whole()).isTrue();
         assertThat(life.events())
-                .extracting(Life.Event::what)
+                .extracting(MessageHistory.Event::what)
                 .containsExactly(
-                        Life.What.STORED,
-                        Life.What.SENT_AGAIN,
-                        Life.What.TAKEN,
-                        Life.What.RETURNED,
-                        Life.What.TAKEN,
-                        Life.What.ACKNOWLEDGED);
-        assertThat(life.events()).extracting(Life.Event::client).contains("c1", "c2");
+                        MessageHistory.EventType.STORED,
+                        MessageHistory.EventType.SENT_AGAIN,
+                        MessageHistory.EventType.TAKEN,
+                        MessageHistory.EventType.RETURNED,
+                        MessageHistory.EventType.TAKEN,
+                        MessageHistory.EventType.ACKNOWLEDGED);
+        assertThat(life.events()).extracting(MessageHistory.Event::client).contains("c1", "c2");
         assertThat(life.fates())
-                .extracting(Life.Fate::group, Life.Fate::state)
-                .containsExactly(tuple("audit", Life.State.UNREAD), tuple("billing", Life.State.DONE));
+                .extracting(MessageHistory.GroupStatus::group, MessageHistory.GroupStatus::state)
+                .containsExactly(
+                        tuple("audit", MessageHistory.DeliveryState.UNREAD),
+                        tuple("billing", MessageHistory.DeliveryState.DONE));
     }
 
     /** Of the group "billing", which has the only message. */
-    private QueueRef opened() {
-        Found found = search().find(ofId(id(1))).messages().get(0);
-        QueueRef queue = new QueueRef("billing", found.topicId(), found.queueId());
+    private GroupQueueKey opened() {
+        MessageSearchHit found = search().find(ofId(id(1))).messages().get(0);
+        GroupQueueKey queue = new GroupQueueKey("billing", found.topicId(), found.queueId());
         consume(queue, new ProgressChange.Opened(0));
         return queue;
     }
@@ -474,9 +482,9 @@ class MessageSearchTest {
     @ParameterizedTest
     @CsvSource({"30, true", "1500000, false", "-30, false"})
     void aProofThatComesLateIsNotTheTimeOfTheCommit(long afterMillis, boolean known) {
-        leader.commit(new RaiseLevel(1, Feature.LEVEL_KNOWN));
+        leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         send("orders", 1, "4711");
-        QueueRef billing = opened();
+        GroupQueueKey billing = opened();
         long taken = leader.nowMillis.addAndGet(afterMillis);
         consume(billing, new ProgressChange.Leased(0, 1, new Lease(1, taken + 1000, 5, "c1", 0, true)));
 
@@ -486,42 +494,47 @@ class MessageSearchTest {
 
     @Test
     void afterItsLastAttemptAMessageDoesNotComeAgain() {
-        leader.commit(new RaiseLevel(1, Feature.LEVEL_KNOWN));
+        leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         send("letters", 9, "k");
         send("orders", 1, "4711");
-        QueueRef billing = opened();
+        GroupQueueKey billing = opened();
         long now = leader.nowMillis.get();
         for (int attempt = 1; attempt <= 2; attempt++) {
             Lease refused = new Lease(attempt, now + 100, 5, "", 0, Lease.Kind.TIMED, "failure " + attempt);
             consume(billing, new ProgressChange.Leased(0, 1, new Lease(attempt, now + 1000, 5, "c1", 0, true)));
             consume(billing, new ProgressChange.Leased(0, 1, refused));
             // As while it is moved.
-            consume(billing, new ProgressChange.Leased(0, 1, refused.over(true, now + 60_000)));
+            consume(billing, new ProgressChange.Leased(0, 1, refused.released(true, now + 60_000)));
         }
-        assertThat(life(id(1)).fates()).extracting(Life.Fate::last).containsExactly(true);
-        List<Life.Event> before = life(id(1)).events();
+        assertThat(life(id(1)).fates())
+                .extracting(MessageHistory.GroupStatus::last)
+                .containsExactly(true);
+        List<MessageHistory.Event> before = life(id(1)).events();
 
-        assertThat(bury(billing, 5)).isEqualTo(ReleaseApplier.Outcome.DONE);
+        assertThat(bury(billing, 5)).isEqualTo(ConditionalEnqueueApplier.Outcome.DONE);
 
-        for (List<Life.Event> events : List.of(before, life(id(1)).events())) {
+        for (List<MessageHistory.Event> events : List.of(before, life(id(1)).events())) {
             assertThat(events)
-                    .filteredOn(event -> event.what() == Life.What.RETURNED)
-                    .extracting(Life.Event::failure, Life.Event::last, Life.Event::untilMillis)
+                    .filteredOn(event -> event.what() == MessageHistory.EventType.RETURNED)
+                    .extracting(
+                            MessageHistory.Event::failure,
+                            MessageHistory.Event::last,
+                            MessageHistory.Event::untilMillis)
                     .containsExactly(tuple("failure 1", false, now + 100), tuple("failure 2", true, 0L));
         }
     }
 
-    private Life life(String id) {
-        return new Explaining(
+    private MessageHistory life(String id) {
+        return new MessageHistoryExplainer(
                         search(),
                         leader.progress,
                         (group, topic) -> Set.of(),
                         (group, attempt) -> attempt >= 2,
                         leader.clock)
-                .life(id, "");
+                .history(id, "");
     }
 
-    private void consume(QueueRef queue, ProgressChange... changes) {
+    private void consume(GroupQueueKey queue, ProgressChange... changes) {
         leader.commit(new ConsumeCommand(
                 leader.nowMillis.get(),
                 List.of(queue.group()),
@@ -530,11 +543,11 @@ class MessageSearchTest {
 
     @Test
     void aMessageOfATransactionIsFoundWhileItWaits() {
-        leader.commit(new RaiseLevel(1, Feature.LEVEL_KNOWN));
+        leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         assertThat(send("bills", id(1), "4711", SystemProperties.newBuilder().setMessageType(MessageType.TRANSACTION)))
                 .isEqualTo(Code.OK);
 
-        Found found = search().find(ofId(id(1))).messages().get(0);
+        MessageSearchHit found = search().find(ofId(id(1))).messages().get(0);
 
         assertThat(found.offset()).isEmpty();
         assertThat(found.dueMillis()).isEmpty();
@@ -562,25 +575,28 @@ class MessageSearchTest {
                 messages.get(0).length * numbers.length);
         messages.forEach(message -> batch.add(ByteBuffer.wrap(message), 0, message.length, 0));
         PublishOutcome outcome = at.commit(
-                new Hold(now, Collections.nCopies(numbers.length, new Until.Commit()), batch.build()),
+                new StorePending(
+                        now, Collections.nCopies(numbers.length, new EnqueueCondition.Commit()), batch.build()),
                 PublishOutcome.class);
         return IntStream.range(0, numbers.length).mapToObj(outcome::offset).toList();
     }
 
     @Test
     void messagesThatWaitAfterARepeatedOneAreNotTakenForEachOther() {
-        leader.commit(new RaiseLevel(1, Feature.LEVEL_KNOWN));
+        leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         send("bills", 0, "first");
         hold(leader, 1, 4);
         List<Long> tickets = hold(leader, 1, 2, 3, 4, 5);
 
-        leader.commit(new Withdraw(leader.nowMillis.get(), tickets.get(2), topicId("bills")));
+        leader.commit(new CancelPendingMessage(leader.nowMillis.get(), tickets.get(2), topicId("bills")));
 
         assertThat(all("bills", "half", false, 9)).containsExactly(id(1), id(4), id(2), id(5));
-        assertThat(life(id(2)).events()).extracting(Life.Event::what).containsExactly(Life.What.WAITS_FOR_COMMIT);
+        assertThat(life(id(2)).events())
+                .extracting(MessageHistory.Event::what)
+                .containsExactly(MessageHistory.EventType.WAITS_FOR_COMMIT);
         assertThat(life(id(3)).events())
-                .extracting(Life.Event::what)
-                .containsExactly(Life.What.WAITS_FOR_COMMIT, Life.What.WITHDRAWN);
+                .extracting(MessageHistory.Event::what)
+                .containsExactly(MessageHistory.EventType.WAITS_FOR_COMMIT, MessageHistory.EventType.WITHDRAWN);
         leader.machine.flush();
         assertThat(hold(new LeaderUnderTest(leader.store, leader.raft.entries()), 1, 2, 3, 4, 5))
                 .as("after a restart")
@@ -589,27 +605,29 @@ class MessageSearchTest {
 
     @Test
     void theLifeOfAMessageThatWaitsInABatchIsTold() {
-        leader.commit(new RaiseLevel(1, Feature.LEVEL_KNOWN));
+        leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         send("bills", 1, "first");
         long now = leader.nowMillis.get();
         CompactBatch batch = CompactBatch.of(
                 CompactBatches.command(CompactBatches.waiting(9, 0, 1, 0, 0, 0), now, topicId("bills")));
-        long first = WaitingMessage.ticket(leader.commit(new HoldCompact(now, "", "bills", batch)), 0);
+        long first = PendingMessage.ticket(leader.commit(new StorePendingCompact(now, "", "bills", batch)), 0);
         assertThat(all("bills", "key1", true, 9)).containsExactly(batch.messageId(1));
 
-        leader.commit(new Withdraw(now, first + 1, batch.topicId()));
-        leader.commit(new ReleaseCompact(now + 5, first, batch));
+        leader.commit(new CancelPendingMessage(now, first + 1, batch.topicId()));
+        leader.commit(new EnqueuePendingCompact(now + 5, first, batch));
         for (int i = 2; i < 200; i++) {
             send("orders", i, "others");
         }
         awaitIndex();
 
         assertThat(life(batch.messageId(1)).events())
-                .extracting(Life.Event::what)
-                .containsExactly(Life.What.WAITS_FOR_COMMIT, Life.What.WITHDRAWN);
+                .extracting(MessageHistory.Event::what)
+                .containsExactly(MessageHistory.EventType.WAITS_FOR_COMMIT, MessageHistory.EventType.WITHDRAWN);
         assertThat(life(batch.messageId(2)).events())
-                .extracting(Life.Event::what, Life.Event::millis)
-                .containsExactly(tuple(Life.What.WAITS_FOR_COMMIT, now), tuple(Life.What.COMMITTED, now + 5));
+                .extracting(MessageHistory.Event::what, MessageHistory.Event::millis)
+                .containsExactly(
+                        tuple(MessageHistory.EventType.WAITS_FOR_COMMIT, now),
+                        tuple(MessageHistory.EventType.COMMITTED, now + 5));
         assertThat(search().find(query("bills", "key2", true, 9, "")).messages())
                 .singleElement()
                 .satisfies(found -> assertThat(found.offset()).isPresent());
@@ -630,8 +648,8 @@ class MessageSearchTest {
 
         assertThat(all("orders", "k", true, 1000)).isEqualTo(reversed(sent));
         assertThat(all("orders", "k", false, 1000)).isEqualTo(sent);
-        Query query = query("orders", "k", true, 1000, "");
-        Filter oldest = Filter.ofSql("number = '0000'");
+        MessageSearchQuery query = query("orders", "k", true, 1000, "");
+        MessageFilter oldest = MessageFilter.ofSql("number = '0000'");
         MessageSearch.Page page = search().find(with(query, oldest, ""));
         for (int pages = 1; page.messages().isEmpty(); pages++) {
             assertThat(page.next()).isNotEmpty();
@@ -641,8 +659,8 @@ class MessageSearchTest {
         assertThat(page.messages()).extracting(MessageSearchTest::idOf).containsExactly(id(0));
     }
 
-    private static Query with(Query query, Filter filter, String next) {
-        return new Query(
+    private static MessageSearchQuery with(MessageSearchQuery query, MessageFilter filter, String next) {
+        return new MessageSearchQuery(
                 "", query.topicIds(), query.key(), filter, 0, Long.MAX_VALUE, query.newestFirst(), query.limit(), next);
     }
 
@@ -663,19 +681,19 @@ class MessageSearchTest {
     /** The log ends with the entry that moves all that waits into the state. */
     private void keepAndTrim() {
         long last = leader.raft.status().lastIndex();
-        List<Keep.Message> kept = new ArrayList<>();
+        List<CopyPendingToStore.Message> kept = new ArrayList<>();
         leader.waiting.scanInLog(0, Long.MAX_VALUE, message -> {
-            WaitingMessage whole = leader.bodies.whole(message).orElseThrow();
-            return kept.add(new Keep.Message(whole.ticket(), whole.tagHash(), whole.bytes()));
+            PendingMessage whole = leader.bodies.withBytes(message).orElseThrow();
+            return kept.add(new CopyPendingToStore.Message(whole.ticket(), whole.tagHash(), whole.bytes()));
         });
-        leader.commit(new Keep(leader.nowMillis.get(), kept));
+        leader.commit(new CopyPendingToStore(leader.nowMillis.get(), kept));
         leader.raft.trim(last);
     }
 
     /** Time is up after each of them. */
     @Test
     void aSearchAmongManyThatWaitGoesOnWhereItStopped() {
-        leader.commit(new RaiseLevel(1, Feature.LEVEL_KNOWN));
+        leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         int count = 200;
         for (int i = 0; i < count; i++) {
             delay(i, 1 + i % 7);
@@ -697,7 +715,7 @@ class MessageSearchTest {
 
     @Test
     void aMessageIsFoundThatWaitsForLongerThanTheLogIsKept() {
-        leader.commit(new RaiseLevel(1, Feature.LEVEL_KNOWN));
+        leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         for (int i = 0; i < 3; i++) {
             delay(i, 3 - i);
         }
@@ -712,7 +730,9 @@ class MessageSearchTest {
             assertThat(all("orders", "later", false, limit)).containsExactly(id(0), id(1), id(2), id(3));
             assertThat(all("orders", "later", true, limit)).containsExactly(id(3), id(2), id(1), id(0));
         }
-        assertThat(life(id(2)).events()).extracting(Life.Event::what).containsExactly(Life.What.WAITS_FOR_TIME);
+        assertThat(life(id(2)).events())
+                .extracting(MessageHistory.Event::what)
+                .containsExactly(MessageHistory.EventType.WAITS_FOR_TIME);
         assertThat(search().find(ofId(id(9))).messages()).isEmpty();
     }
 
@@ -740,7 +760,7 @@ class MessageSearchTest {
         }
         log.missingBelow = 150;
         search();
-        NavigableMap<Long, Part> parts = search().index().files().parts();
+        NavigableMap<Long, IndexedLogRange> parts = search().index().files().parts();
         await().atMost(PATIENCE).until(() -> parts.containsKey(150L));
 
         log.missingBelow = 0;
@@ -762,7 +782,8 @@ class MessageSearchTest {
     @Test
     void whoFollowsATopicSeesNothingTwiceFromAReplicaThatIsBehind() {
         send("orders", 1, "k");
-        String ahead = Position.after(leader.raft.status().lastIndex() + 100).toString();
+        String ahead =
+                SearchPosition.after(leader.raft.status().lastIndex() + 100).toString();
 
         for (String key : List.of("", "k")) {
             MessageSearch.Page page = search().find(query("orders", key, false, 9, ahead));
@@ -821,77 +842,88 @@ class MessageSearchTest {
      */
     @Test
     void theLifeOfAMessageHasOnlyWhatCounts() {
-        leader.commit(new RaiseLevel(1, Feature.LEVEL_KNOWN));
+        leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         send("letters", 9, "k");
         send("orders", 1, "4711");
         int topicId = leader.topics.topic("orders").orElseThrow().topicId();
         int queueId = search().find(ofId(id(1))).messages().get(0).queueId();
-        QueueRef billing = new QueueRef("billing", topicId, queueId);
+        GroupQueueKey billing = new GroupQueueKey("billing", topicId, queueId);
         consume(billing, new ProgressChange.Opened(0));
         long now = leader.nowMillis.get();
         Lease lease = new Lease(1, now + 1000, 5, "c1", 0, true);
 
         consume(billing, new ProgressChange.Leased(0, 1, lease.undone()));
-        assertThat(life(id(1)).fates()).extracting(Life.Fate::state).containsExactly(Life.State.UNREAD);
+        assertThat(life(id(1)).fates())
+                .extracting(MessageHistory.GroupStatus::state)
+                .containsExactly(MessageHistory.DeliveryState.UNREAD);
 
         consume(billing, new ProgressChange.Leased(0, 1, lease));
-        assertThat(bury(billing, 6)).isEqualTo(ReleaseApplier.Outcome.NO_CAUSE);
+        assertThat(bury(billing, 6)).isEqualTo(ConditionalEnqueueApplier.Outcome.NO_CAUSE);
         assertThat(life(id(1)).events())
-                .extracting(Life.Event::what)
-                .containsExactly(Life.What.STORED, Life.What.TAKEN);
+                .extracting(MessageHistory.Event::what)
+                .containsExactly(MessageHistory.EventType.STORED, MessageHistory.EventType.TAKEN);
 
-        assertThat(bury(billing, 5)).isEqualTo(ReleaseApplier.Outcome.DONE);
-        assertThat(life(id(1)).events()).extracting(Life.Event::what).endsWith(Life.What.DEAD_LETTER);
-        assertThat(stateIn(topicId)).isEqualTo(Life.State.DEAD_LETTER);
+        assertThat(bury(billing, 5)).isEqualTo(ConditionalEnqueueApplier.Outcome.DONE);
+        assertThat(life(id(1)).events())
+                .extracting(MessageHistory.Event::what)
+                .endsWith(MessageHistory.EventType.DEAD_LETTER);
+        assertThat(stateIn(topicId)).isEqualTo(MessageHistory.DeliveryState.DEAD_LETTER);
 
-        consume(billing, new ProgressChange.Sought(0, 6));
+        consume(billing, new ProgressChange.OffsetReset(0, 6));
         consume(billing, new ProgressChange.Leased(0, 1, new Lease(1, now + 1000, 7, "c1", 0, true)));
         consume(billing, new ProgressChange.Acked(0, 1));
-        assertThat(stateIn(topicId)).isEqualTo(Life.State.DONE);
+        assertThat(stateIn(topicId)).isEqualTo(MessageHistory.DeliveryState.DONE);
     }
 
     @Test
     void aGroupThatIsMovedChangesNothingForMessagesThatItWasDoneWithOrNeverHad() {
-        leader.commit(new RaiseLevel(1, Feature.LEVEL_KNOWN));
+        leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         send("orders", 1, "4711");
         int topicId = leader.topics.topic("orders").orElseThrow().topicId();
         int queueId = search().find(ofId(id(1))).messages().get(0).queueId();
-        QueueRef billing = new QueueRef("billing", topicId, queueId);
-        QueueRef audit = new QueueRef("audit", topicId, queueId);
+        GroupQueueKey billing = new GroupQueueKey("billing", topicId, queueId);
+        GroupQueueKey audit = new GroupQueueKey("audit", topicId, queueId);
         consume(audit, new ProgressChange.Opened(0));
-        consume(audit, new ProgressChange.Sought(0, 6));
+        consume(audit, new ProgressChange.OffsetReset(0, 6));
         consume(billing, new ProgressChange.Opened(0));
         Lease lease = new Lease(1, leader.nowMillis.get() + 1000, 5, "c1", 0, true);
         consume(billing, new ProgressChange.Leased(0, 1, lease));
         consume(billing, new ProgressChange.Acked(0, 1));
-        consume(billing, new ProgressChange.Sought(1, 6));
+        consume(billing, new ProgressChange.OffsetReset(1, 6));
         consume(billing, new ProgressChange.Skipped(1));
         // As where messages come in order.
-        consume(billing, new ProgressChange.Sought(0, 7), new ProgressChange.Acked(0, 1));
+        consume(billing, new ProgressChange.OffsetReset(0, 7), new ProgressChange.Acked(0, 1));
 
         assertThat(life(id(1)).events())
-                .extracting(Life.Event::what)
-                .containsExactly(Life.What.STORED, Life.What.TAKEN, Life.What.ACKNOWLEDGED);
+                .extracting(MessageHistory.Event::what)
+                .containsExactly(
+                        MessageHistory.EventType.STORED,
+                        MessageHistory.EventType.TAKEN,
+                        MessageHistory.EventType.ACKNOWLEDGED);
         assertThat(life(id(1)).fates())
-                .extracting(Life.Fate::state)
-                .containsExactly(Life.State.UNREAD, Life.State.DONE);
+                .extracting(MessageHistory.GroupStatus::state)
+                .containsExactly(MessageHistory.DeliveryState.UNREAD, MessageHistory.DeliveryState.DONE);
 
-        consume(billing, new ProgressChange.Sought(0, 8));
+        consume(billing, new ProgressChange.OffsetReset(0, 8));
         consume(billing, new ProgressChange.Leased(0, 1, lease));
         consume(billing, new ProgressChange.Skipped(0), new ProgressChange.Acked(0, 1));
-        consume(billing, new ProgressChange.Sought(1, 9));
+        consume(billing, new ProgressChange.OffsetReset(1, 9));
 
         assertThat(life(id(1)).events())
-                .extracting(Life.Event::what)
-                .endsWith(Life.What.ACKNOWLEDGED, Life.What.WENT_BACK, Life.What.TAKEN, Life.What.PASSED_OVER);
+                .extracting(MessageHistory.Event::what)
+                .endsWith(
+                        MessageHistory.EventType.ACKNOWLEDGED,
+                        MessageHistory.EventType.WENT_BACK,
+                        MessageHistory.EventType.TAKEN,
+                        MessageHistory.EventType.PASSED_OVER);
         assertThat(life(id(1)).fates())
-                .extracting(Life.Fate::state)
-                .containsExactly(Life.State.UNREAD, Life.State.PASSED_OVER);
+                .extracting(MessageHistory.GroupStatus::state)
+                .containsExactly(MessageHistory.DeliveryState.UNREAD, MessageHistory.DeliveryState.PASSED_OVER);
     }
 
     @Test
     void aTransactionIsToldAsOneAlsoIfTheLogHasItsEndAlone() {
-        leader.commit(new RaiseLevel(1, Feature.LEVEL_KNOWN));
+        leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         assertThat(send("bills", id(1), "4711", SystemProperties.newBuilder().setMessageType(MessageType.TRANSACTION)))
                 .isEqualTo(Code.OK);
         delay(2, 1);
@@ -899,19 +931,23 @@ class MessageSearchTest {
         leader.waiting.scanInLog(0, Long.MAX_VALUE, message -> tickets.add(message.ticket()));
         long last = leader.raft.status().lastIndex();
         for (int i = 0; i < 2; i++) {
-            WaitingMessage held = leader.waiting
+            PendingMessage held = leader.waiting
                     .find(tickets.get(i))
-                    .flatMap(leader.bodies::whole)
+                    .flatMap(leader.bodies::withBytes)
                     .orElseThrow();
-            leader.commit(new Release(
+            leader.commit(new ConditionalEnqueue(
                     leader.nowMillis.get(),
-                    new Release.Due(List.of(held.ticket())),
+                    new ConditionalEnqueue.PendingDue(List.of(held.ticket())),
                     batch(held.topicId(), held.bytes())));
         }
         leader.raft.trim(last);
 
-        assertThat(life(id(1)).events()).extracting(Life.Event::what).containsExactly(Life.What.COMMITTED);
-        assertThat(life(id(2)).events()).extracting(Life.Event::what).containsExactly(Life.What.CAME_DUE);
+        assertThat(life(id(1)).events())
+                .extracting(MessageHistory.Event::what)
+                .containsExactly(MessageHistory.EventType.COMMITTED);
+        assertThat(life(id(2)).events())
+                .extracting(MessageHistory.Event::what)
+                .containsExactly(MessageHistory.EventType.CAME_DUE);
     }
 
     private PublishBatch batch(int topicId, ByteBuffer message) {
@@ -921,7 +957,7 @@ class MessageSearchTest {
                 .build();
     }
 
-    private Life.State stateIn(int topicId) {
+    private MessageHistory.DeliveryState stateIn(int topicId) {
         return life(id(1)).fates().stream()
                 .filter(fate -> fate.place().topicId() == topicId)
                 .findFirst()
@@ -930,15 +966,15 @@ class MessageSearchTest {
     }
 
     /** Moves the group's first message to the topic "letters". */
-    private ReleaseApplier.Outcome bury(QueueRef queue, long nonce) {
+    private ConditionalEnqueueApplier.Outcome bury(GroupQueueKey queue, long nonce) {
         ByteBuffer message = search().find(ofId(id(1))).messages().get(0).bytes();
         PublishBatch letter = batch(leader.topics.topic("letters").orElseThrow().topicId(), message);
         return leader.commit(
-                new Release(
+                new ConditionalEnqueue(
                         leader.nowMillis.get(),
-                        new Release.Settled(queue.group(), queue.topicId(), queue.queueId(), 0, nonce),
+                        new ConditionalEnqueue.LeasedMessage(queue.group(), queue.topicId(), queue.queueId(), 0, nonce),
                         letter),
-                ReleaseApplier.Outcome.class);
+                ConditionalEnqueueApplier.Outcome.class);
     }
 
     /** Older programs named files so where the language of the system has Persian digits. */
@@ -952,7 +988,7 @@ class MessageSearchTest {
         Set<Long> made = Set.copyOf(indexer.orElseThrow().files().parts().keySet());
         Files.move(folder.resolve("0000000001.filters"), folder.resolve("\u06F0".repeat(9) + "\u06F1.filters"));
 
-        try (PartFiles files = PartFiles.open(new FileSystemDisk(), folder)) {
+        try (SearchIndexFiles files = SearchIndexFiles.open(new FileSystemDisk(), folder)) {
             assertThat(files.parts().keySet()).isEqualTo(made).isNotEmpty();
         }
     }

@@ -1,10 +1,10 @@
 package io.argosy.broker.protocol.admin;
 
 import io.argosy.broker.LoneLeader;
-import io.argosy.broker.leader.access.ClientRights;
-import io.argosy.broker.leader.core.Access;
-import io.argosy.broker.leader.core.Timers;
-import io.argosy.broker.leader.timer.AskedTransactions;
+import io.argosy.broker.leader.access.ClientAuthorizer;
+import io.argosy.broker.leader.core.MonotonicScheduler;
+import io.argosy.broker.leader.core.ResourceAuthorizer;
+import io.argosy.broker.leader.timer.TransactionCheckProgress;
 import io.argosy.proto.v1.ReloadResponse;
 import io.argosy.raft.RaftNode;
 import io.argosy.wire.auth.ClusterSecret;
@@ -35,29 +35,29 @@ final class WatchedParts implements AutoCloseable {
     private final Set<String> threads = ConcurrentHashMap.newKeySet();
 
     private final LoneLeader leader;
-    private final AdminParts parts;
+    private final AdminDependencies parts;
 
     /** @param folder for files that the parts need */
     WatchedParts(Path folder) throws IOException {
-        leader = new LoneLeader(Access.OPEN, folder);
-        parts = new AdminParts(
+        leader = new LoneLeader(ResourceAuthorizer.OPEN, folder);
+        parts = new AdminDependencies(
                 "g1",
                 watched(RaftNode.class, Optional.of(leader.raft())),
                 leader.state(),
                 leader.leading(),
                 response -> seen("more"),
-                new StopReports(CLOCK),
-                watched(AskedTransactions.class, Optional.empty()),
-                watched(AdminParts.Messages.class, Optional.empty()),
-                new ClientRights(SECRET, CLOCK),
+                new ReplicaStopReports(CLOCK),
+                watched(TransactionCheckProgress.class, Optional.empty()),
+                watched(AdminDependencies.MessageLookup.class, Optional.empty()),
+                new ClientAuthorizer(SECRET, CLOCK),
                 SECRET,
-                new AdminParts.Controls(
+                new AdminDependencies.ProcessControls(
                         time -> seen("drain"),
                         request -> ReloadResponse.getDefaultInstance(),
-                        watched(Timers.class, Optional.empty())));
+                        watched(MonotonicScheduler.class, Optional.empty())));
     }
 
-    AdminParts parts() {
+    AdminDependencies parts() {
         return parts;
     }
 
@@ -65,15 +65,15 @@ final class WatchedParts implements AutoCloseable {
         return threads;
     }
 
-    OperatorCalls calls() {
-        LeaderAdmin others = new LeaderAdmin(
+    AdminRpcTable calls() {
+        PeerAdminClient others = new PeerAdminClient(
                 replica -> Optional.empty(),
                 new PeerProver(SECRET, "test/1", new SecureRandom(), Duration.ofSeconds(10)));
-        return new OperatorCalls(
+        return new AdminRpcTable(
                 parts,
                 others,
-                new FeatureCalls(parts.leading().upgrade(), others),
-                new Changes(parts, others, CLOCK),
+                new FeatureLevelCommands(parts.leading().upgrade(), others),
+                new AuditRecorder(parts, others, CLOCK),
                 CLOCK);
     }
 

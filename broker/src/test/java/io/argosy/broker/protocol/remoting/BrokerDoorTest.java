@@ -9,8 +9,8 @@ import io.argosy.proto.v2.MessagingServiceGrpc;
 import io.argosy.proto.v2.PullMessageRequest;
 import io.argosy.proto.v2.PullMessageResponse;
 import io.argosy.proto.v2.SystemProperties;
-import io.argosy.server.remoting.Frame;
-import io.argosy.server.remoting.Result;
+import io.argosy.server.remoting.RemotingFrame;
+import io.argosy.server.remoting.RemotingResponseCode;
 import io.argosy.wire.grpc.RawBytesMarshaller;
 import io.argosy.wire.protocol.Statuses;
 import io.grpc.ServerInterceptors;
@@ -63,7 +63,8 @@ class BrokerDoorTest {
     }
 
     /** Has the same message again and again, from offset 100 on. */
-    private static final class Broker extends MessagingServiceGrpc.MessagingServiceImplBase implements MessageFinder {
+    private static final class Broker extends MessagingServiceGrpc.MessagingServiceImplBase
+            implements MessageLookupSource {
 
         private volatile Message message = Message.getDefaultInstance();
         private volatile boolean waits;
@@ -118,10 +119,10 @@ class BrokerDoorTest {
                 client.send(PULL, large, "");
             }
 
-            assertThat(client.ask(PULL, large, "").code()).isEqualTo(Result.BUSY);
+            assertThat(client.ask(PULL, large, "").code()).isEqualTo(RemotingResponseCode.BUSY);
 
             broker.waits = false;
-            assertThat(other.ask(PULL, QUESTION, "").code()).isEqualTo(Result.DONE);
+            assertThat(other.ask(PULL, QUESTION, "").code()).isEqualTo(RemotingResponseCode.SUCCESS);
         }
     }
 
@@ -129,9 +130,9 @@ class BrokerDoorTest {
     void aPullEndsBeforeWhatIsTooLargeAndTheNextOneGoesOnThere() throws Exception {
         broker.has(MIB + 1);
         try (TestDoor.Client client = door.connect()) {
-            Frame answer = client.ask(PULL, QUESTION, "");
+            RemotingFrame answer = client.ask(PULL, QUESTION, "");
 
-            assertThat(answer.code()).isEqualTo(Result.DONE);
+            assertThat(answer.code()).isEqualTo(RemotingResponseCode.SUCCESS);
             assertThat(answer.body().size()).isBetween(3 * MIB, 4 * MIB);
             assertThat(answer.fields()).containsEntry("nextBeginOffset", "103");
         }
@@ -167,7 +168,7 @@ class BrokerDoorTest {
                                 broker.bindService(), RawBytesMarshaller.INSTANCE)));
                 TestDoor.Client client = two.connect()) {
             List<String> asked = new ArrayList<>();
-            for (long millis : List.of(0L, Guests.STAY_MILLIS, Guests.GONE_MILLIS)) {
+            for (long millis : List.of(0L, PullRedirectDelay.STAY_MILLIS, PullRedirectDelay.EXPIRY_MILLIS)) {
                 two.later = Duration.ofMillis(millis);
                 asked.add(client.ask(PULL, ofThree, "").fields().get("suggestWhichBrokerId"));
             }
@@ -180,12 +181,12 @@ class BrokerDoorTest {
     void aClosedDoorSaysWhatItWaitsFor() throws Exception {
         door.closed = Optional.of("an upgrade is under way");
         try (TestDoor.Client client = door.connect()) {
-            Frame refused = client.ask(ROUTE, Map.of("topic", "t"), "");
+            RemotingFrame refused = client.ask(ROUTE, Map.of("topic", "t"), "");
 
-            assertThat(refused.code()).isEqualTo(Result.ERROR);
+            assertThat(refused.code()).isEqualTo(RemotingResponseCode.ERROR);
             assertThat(refused.remark()).contains("an upgrade is under way");
             door.closed = Optional.empty();
-            assertThat(client.ask(ROUTE, Map.of("topic", "t"), "").code()).isEqualTo(Result.DONE);
+            assertThat(client.ask(ROUTE, Map.of("topic", "t"), "").code()).isEqualTo(RemotingResponseCode.SUCCESS);
         }
     }
 
@@ -193,7 +194,7 @@ class BrokerDoorTest {
     void oneLargeMessageComesAlone() throws Exception {
         broker.has(16 * MIB);
         try (TestDoor.Client client = door.connect()) {
-            Frame answer = client.ask(PULL, QUESTION, "");
+            RemotingFrame answer = client.ask(PULL, QUESTION, "");
 
             assertThat(answer.body().size()).isBetween(16 * MIB, 17 * MIB);
             assertThat(answer.fields()).containsEntry("nextBeginOffset", "101");
@@ -210,8 +211,8 @@ class BrokerDoorTest {
             client.next();
             awaitCounted(bytes -> bytes == 0);
 
-            door.limits.answers().takeAnyway(32 * MIB);
-            assertThat(client.ask(PULL, QUESTION, "").code()).isEqualTo(Result.BUSY);
+            door.limits.responses().forceTake(32 * MIB);
+            assertThat(client.ask(PULL, QUESTION, "").code()).isEqualTo(RemotingResponseCode.BUSY);
         }
     }
 
@@ -219,7 +220,7 @@ class BrokerDoorTest {
     void aSearchOpensOnlyWhatFits() throws Exception {
         broker.has(MIB + 1);
         try (TestDoor.Client client = door.connect()) {
-            Frame answer = client.ask(SEARCH, Map.of("topic", "t", "key", "k"), "");
+            RemotingFrame answer = client.ask(SEARCH, Map.of("topic", "t", "key", "k"), "");
 
             assertThat(answer.body().size()).isBetween(3 * MIB, 4 * MIB);
             awaitCounted(bytes -> bytes == 0);
@@ -227,7 +228,7 @@ class BrokerDoorTest {
     }
 
     private void awaitCounted(LongPredicate wanted) {
-        while (!wanted.test(door.limits.answers().taken())) {
+        while (!wanted.test(door.limits.responses().taken())) {
             Thread.onSpinWait();
         }
     }

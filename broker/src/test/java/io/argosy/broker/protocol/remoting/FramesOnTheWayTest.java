@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import io.argosy.server.listener.ByteBudget;
 import io.argosy.server.listener.ClientConnection;
-import io.argosy.server.remoting.Frame;
-import io.argosy.server.remoting.Language;
+import io.argosy.server.remoting.ClientLanguages;
+import io.argosy.server.remoting.RemotingFrame;
+import io.argosy.server.remoting.RemotingResponseCode;
 import io.argosy.server.remoting.RequestCode;
-import io.argosy.server.remoting.Result;
 import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOutboundHandlerAdapter;
@@ -48,14 +48,14 @@ class FramesOnTheWayTest {
         door.close();
     }
 
-    private static ByteString bytes(Frame frame) {
+    private static ByteString bytes(RemotingFrame frame) {
         return ByteString.copyFrom(frame.encodeHead()).concat(frame.body());
     }
 
     /** Is answered with an error unless all of its body has come. */
     private static ByteString heartbeat(boolean binary, int opaque, int spaces) {
         ByteString body = ByteString.copyFromUtf8("{\"clientID\":" + " ".repeat(spaces) + "\"a\"}");
-        return bytes(new Frame(binary, HEARTBEAT, 0, 409, opaque, 0, "", Map.of("name", "value"), body));
+        return bytes(new RemotingFrame(binary, HEARTBEAT, 0, 409, opaque, 0, "", Map.of("name", "value"), body));
     }
 
     /** The answer to the frame before it shows that the server has read the first piece. */
@@ -75,8 +75,8 @@ class FramesOnTheWayTest {
 
                 assertThat(client.next())
                         .as("cut at %d", cut)
-                        .returns(2, Frame::opaque)
-                        .returns(Result.DONE, Frame::code);
+                        .returns(2, RemotingFrame::opaque)
+                        .returns(RemotingResponseCode.SUCCESS, RemotingFrame::code);
             }
         }
     }
@@ -84,7 +84,8 @@ class FramesOnTheWayTest {
     @ParameterizedTest
     @ValueSource(ints = {-1, 0, 317, 400, 401, 479, Short.MAX_VALUE})
     void clientsOfAnyVersionAndLanguageGetARouteThatTheyCanRead(int version) throws Exception {
-        Frame request = new Frame(true, ROUTE, 99, version, 1, 0, "", Map.of("topic", "t"), ByteString.EMPTY);
+        RemotingFrame request =
+                new RemotingFrame(true, ROUTE, 99, version, 1, 0, "", Map.of("topic", "t"), ByteString.EMPTY);
         try (TestDoor.Client client = door.connect()) {
             client.socket.getOutputStream().write(bytes(request).toByteArray());
 
@@ -102,7 +103,7 @@ class FramesOnTheWayTest {
             client.socket.getOutputStream().write(frame);
 
             assertThatThrownBy(client::next).isInstanceOf(SocketException.class);
-            assertThat(other.ask(ROUTE, Map.of("topic", "t"), "").code()).isEqualTo(Result.DONE);
+            assertThat(other.ask(ROUTE, Map.of("topic", "t"), "").code()).isEqualTo(RemotingResponseCode.SUCCESS);
         }
     }
 
@@ -111,7 +112,7 @@ class FramesOnTheWayTest {
     @CsvSource({"true, true", "true, false", "false, true", "false, false"})
     void anOversizedHeaderIsRejectedAndItsConnectionStaysOpen(boolean binary, boolean inFields) throws Exception {
         String large = "\\\"},\"opaque\":9,[\1é".repeat(10_000);
-        Frame oversized = new Frame(
+        RemotingFrame oversized = new RemotingFrame(
                 binary,
                 RequestCode.SEND_SHORT.number(),
                 0,
@@ -126,11 +127,15 @@ class FramesOnTheWayTest {
                     .getOutputStream()
                     .write(bytes(oversized).concat(heartbeat(binary, 2, 0)).toByteArray());
 
-            Frame rejection = client.next();
+            RemotingFrame rejection = client.next();
 
-            assertThat(rejection).returns(7, Frame::opaque).returns(Result.ILLEGAL, Frame::code);
+            assertThat(rejection)
+                    .returns(7, RemotingFrame::opaque)
+                    .returns(RemotingResponseCode.ILLEGAL, RemotingFrame::code);
             assertThat(rejection.remark()).contains("at most 65536");
-            assertThat(client.next()).returns(2, Frame::opaque).returns(Result.DONE, Frame::code);
+            assertThat(client.next())
+                    .returns(2, RemotingFrame::opaque)
+                    .returns(RemotingResponseCode.SUCCESS, RemotingFrame::code);
         }
     }
 
@@ -138,14 +143,14 @@ class FramesOnTheWayTest {
     void aLargeFrameWaitsForMemoryWhileSmallOnesGoOn() throws Exception {
         ByteBudget memory = door.limits.requests();
         ByteString large = heartbeat(true, 2, ByteBudget.SMALL_BYTES_MAX);
-        memory.takeAnyway(memory.max());
+        memory.forceTake(memory.max());
         try (TestDoor.Client client = door.connect()) {
             OutputStream out = client.socket.getOutputStream();
             out.write(heartbeat(true, 1, 0).concat(large.substring(0, 100)).toByteArray());
-            assertThat(client.next().code()).isEqualTo(Result.DONE);
+            assertThat(client.next().code()).isEqualTo(RemotingResponseCode.SUCCESS);
             assertThat(memory.taken()).isEqualTo(memory.max());
 
-            memory.giveBack(memory.max());
+            memory.release(memory.max());
             out.write(large.substring(100).toByteArray());
 
             assertThat(client.next().opaque()).isEqualTo(2);
@@ -160,7 +165,7 @@ class FramesOnTheWayTest {
         ClientConnection connection;
         try (TestDoor.Client client = door.connect()) {
             client.ask(HEARTBEAT, Map.of(), "{\"clientID\":\"a\"}");
-            connection = Objects.requireNonNull(door.clients.byName.get(new ClientName("", "a")))
+            connection = Objects.requireNonNull(door.clients.byName.get(new RemotingClientIdentity("", "a")))
                     .connection
                     .client();
         }
@@ -175,7 +180,7 @@ class FramesOnTheWayTest {
                 door.protocol.handler(connection, Optional.empty()));
         channel.freezeTime();
         ByteBudget memory = door.limits.requests();
-        memory.takeAnyway(memory.max());
+        memory.forceTake(memory.max());
         channel.unsafe().outboundBuffer().setUserDefinedWritability(1, waitsForMemory);
         channel.runPendingTasks();
         reads.set(0);
@@ -185,7 +190,7 @@ class FramesOnTheWayTest {
 
         assertThat(reads).hasValue(0);
 
-        memory.giveBack(memory.max());
+        memory.release(memory.max());
         channel.unsafe().outboundBuffer().setUserDefinedWritability(1, true);
         channel.runPendingTasks();
 
@@ -218,14 +223,24 @@ class FramesOnTheWayTest {
     @Test
     void consumersInGoHearNoErrorWhenTheySendAMessageBack() throws Exception {
         Map<String, String> fields = Map.of("group", "g", "originTopic", "t", "offset", "0");
-        Frame go = new Frame(
-                true, RequestCode.SEND_BACK.number(), Language.number("GO"), 317, 1, 0, "", fields, ByteString.EMPTY);
+        RemotingFrame go = new RemotingFrame(
+                true,
+                RequestCode.SEND_BACK.number(),
+                ClientLanguages.number("GO"),
+                317,
+                1,
+                0,
+                "",
+                fields,
+                ByteString.EMPTY);
         door.closed = Optional.of("an upgrade is under way");
         try (TestDoor.Client client = door.connect()) {
             client.socket.getOutputStream().write(bytes(go).toByteArray());
             int ofJava = client.send(RequestCode.SEND_BACK.number(), fields, "");
 
-            assertThat(client.next()).returns(ofJava, Frame::opaque).returns(Result.ERROR, Frame::code);
+            assertThat(client.next())
+                    .returns(ofJava, RemotingFrame::opaque)
+                    .returns(RemotingResponseCode.ERROR, RemotingFrame::code);
         }
     }
 }

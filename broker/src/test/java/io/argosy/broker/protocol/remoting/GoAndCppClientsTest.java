@@ -20,10 +20,10 @@ import io.argosy.proto.v2.PullMessageResponse;
 import io.argosy.proto.v2.TelemetryCommand;
 import io.argosy.proto.v2.UpdateOffsetRequest;
 import io.argosy.proto.v2.UpdateOffsetResponse;
-import io.argosy.server.remoting.Frame;
-import io.argosy.server.remoting.Json;
+import io.argosy.server.remoting.RemotingFrame;
+import io.argosy.server.remoting.RemotingJson;
+import io.argosy.server.remoting.RemotingResponseCode;
 import io.argosy.server.remoting.RequestCode;
-import io.argosy.server.remoting.Result;
 import io.argosy.wire.grpc.RawBytesMarshaller;
 import io.argosy.wire.protocol.Statuses;
 import io.grpc.Context;
@@ -107,34 +107,36 @@ class GoAndCppClientsTest {
         send(code, fields, "");
         int ofJava = client.send(code, fields, "");
 
-        assertThat(client.next()).returns(ofJava, Frame::opaque).returns(Result.ERROR, Frame::code);
+        assertThat(client.next())
+                .returns(ofJava, RemotingFrame::opaque)
+                .returns(RemotingResponseCode.ERROR, RemotingFrame::code);
     }
 
     @Test
     void otherFailedRequestsGetTheirError() throws IOException {
         door.closed = Optional.of("an upgrade is in progress");
 
-        assertThat(call(RequestCode.SEND.number(), Map.of(), "").code()).isEqualTo(Result.ERROR);
+        assertThat(call(RequestCode.SEND.number(), Map.of(), "").code()).isEqualTo(RemotingResponseCode.ERROR);
     }
 
     @Test
     void aSuccessfulRequestGetsItsResponse() throws IOException {
-        Frame response = call(CONSUMER_LIST, Map.of("consumerGroup", "g"), "");
+        RemotingFrame response = call(CONSUMER_LIST, Map.of("consumerGroup", "g"), "");
 
         assertThat(response.body().toStringUtf8()).isEqualTo("{\"consumerIdList\":[\"a\"]}");
     }
 
     @Test
     void deletingAMissingTopicSucceeds() throws IOException {
-        assertThat(call(DELETE_TOPIC, Map.of("topic", "missing"), "").code()).isEqualTo(Result.DONE);
+        assertThat(call(DELETE_TOPIC, Map.of("topic", "missing"), "").code()).isEqualTo(RemotingResponseCode.SUCCESS);
     }
 
     @Test
     void aPullBeforeTheFirstHeartbeatIsRedirectedInsteadOfServedWithoutItsFilter() throws IOException {
-        Frame response = pull("t");
+        RemotingFrame response = pull("t");
 
         assertThat(filters).isEmpty();
-        assertThat(response.code()).isEqualTo(Result.NOTHING_YET);
+        assertThat(response.code()).isEqualTo(RemotingResponseCode.NO_MESSAGE);
         assertThat(response.fields()).containsEntry("nextBeginOffset", "7").containsEntry("suggestWhichBrokerId", "3");
     }
 
@@ -144,14 +146,16 @@ class GoAndCppClientsTest {
 
         pull("t");
 
-        assertThat(filters).containsExactly(Sessions.expression(Sessions.filter(SQL, "SQL92")));
+        assertThat(filters)
+                .containsExactly(RemotingClientSessions.expression(RemotingClientSessions.filter(SQL, "SQL92")));
     }
 
     @Test
     void aPullFromTheRetryTopicNeedsNoHeartbeat() throws IOException {
         pull("%RETRY%g");
 
-        assertThat(filters).containsExactly(Sessions.expression(Sessions.filter("*", "TAG")));
+        assertThat(filters)
+                .containsExactly(RemotingClientSessions.expression(RemotingClientSessions.filter("*", "TAG")));
     }
 
     /** After its own timeout of 5 seconds, the C++ client assumes "no offset" and skips to the end of the queue. */
@@ -174,7 +178,7 @@ class GoAndCppClientsTest {
     void anOffsetQueryWaitsForThePrecedingCommit() throws IOException {
         send(COMMIT_OFFSET, Map.of("consumerGroup", "g", "topic", "t", "queueId", "1", "commitOffset", "0"), "");
         send(RequestCode.GET_COMMITTED_OFFSET.number(), Map.of("consumerGroup", "g", "topic", "t", "queueId", "1"), "");
-        Frame beforeCommit = call(CONSUMER_LIST, Map.of("consumerGroup", "g"), "");
+        RemotingFrame beforeCommit = call(CONSUMER_LIST, Map.of("consumerGroup", "g"), "");
         assertThat(beforeCommit.fields()).doesNotContainKey("offset");
 
         replicated.complete(null);
@@ -189,11 +193,11 @@ class GoAndCppClientsTest {
                 "consumeFromWhere":"CONSUME_FROM_LAST_OFFSET","subscriptionDataSet":[{"classFilterMode":false,\
                 "topic":"t","subString":"%s","tagsSet":[],"codeSet":[],"subVersion":1700000000000000000,\
                 "expressionType":"SQL92"}],"unitMode":false}]}""".formatted(SQL);
-        assertThat(call(HEARTBEAT, Map.of(), body).code()).isEqualTo(Result.DONE);
+        assertThat(call(HEARTBEAT, Map.of(), body).code()).isEqualTo(RemotingResponseCode.SUCCESS);
     }
 
     /** A Go push consumer always sends the type TAG, no expression and version 0, whatever its subscription is. */
-    private Frame pull(String topic) throws IOException {
+    private RemotingFrame pull(String topic) throws IOException {
         Map<String, String> fields = new HashMap<>(Map.of("consumerGroup", "g", "topic", topic, "queueId", "0"));
         fields.putAll(Map.of("queueOffset", "7", "maxMsgNums", "32", "sysFlag", "2", "commitOffset", "-1"));
         fields.putAll(Map.of("subscription", "", "subVersion", "0", "expressionType", "TAG"));
@@ -201,9 +205,9 @@ class GoAndCppClientsTest {
         return call(PULL, fields, "");
     }
 
-    private Frame call(int code, Map<String, String> fields, String body) throws IOException {
+    private RemotingFrame call(int code, Map<String, String> fields, String body) throws IOException {
         send(code, fields, body);
-        Frame frame = client.next();
+        RemotingFrame frame = client.next();
         while (!frame.isResponse()) {
             frame = client.next();
         }
@@ -217,7 +221,7 @@ class GoAndCppClientsTest {
     /** Both clients use JSON headers. All text must be ASCII. */
     private void send(String language, int code, Map<String, String> fields, String body) throws IOException {
         String extFields = fields.entrySet().stream()
-                .map(field -> Json.quoted(field.getKey()) + ':' + Json.quoted(field.getValue()))
+                .map(field -> RemotingJson.quoted(field.getKey()) + ':' + RemotingJson.quoted(field.getValue()))
                 .collect(Collectors.joining(","));
         String header = "{\"code\":" + code + ",\"language\":\"" + language
                 + "\",\"version\":317,\"opaque\":1,\"flag\":0,\"remark\":\"\",\"extFields\":{" + extFields + "}}";

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.argosy.broker.api.MessageSelector;
-import io.argosy.broker.log.RemotingParts;
+import io.argosy.broker.log.RemotingMessageProperties;
 import io.argosy.proto.v1.ClassicGrpc;
 import io.argosy.proto.v1.WatchMembersRequest;
 import io.argosy.proto.v1.WatchMembersResponse;
@@ -20,12 +20,12 @@ import io.argosy.proto.v2.SendMessageResponse;
 import io.argosy.proto.v2.SendResultEntry;
 import io.argosy.proto.v2.TelemetryCommand;
 import io.argosy.server.listener.ByteBudget;
-import io.argosy.server.remoting.Frame;
-import io.argosy.server.remoting.Properties;
-import io.argosy.server.remoting.Request;
+import io.argosy.server.remoting.RemotingFrame;
+import io.argosy.server.remoting.RemotingProperties;
+import io.argosy.server.remoting.RemotingRequest;
+import io.argosy.server.remoting.RemotingResponseCode;
 import io.argosy.server.remoting.RequestCode;
-import io.argosy.server.remoting.Result;
-import io.argosy.server.session.TelemetryStreams.Offered;
+import io.argosy.server.session.TelemetryStreamHandler.OfferResult;
 import io.argosy.wire.grpc.RawBytesMarshaller;
 import io.argosy.wire.protocol.ClientHeaders;
 import io.argosy.wire.protocol.Statuses;
@@ -155,13 +155,13 @@ class HeartbeatsTest {
             assertThat(watchers).containsOnly("");
 
             assertThat(client.ask(HEARTBEAT, Map.of("AccessKey", "shop"), said).code())
-                    .isEqualTo(Result.DONE);
+                    .isEqualTo(RemotingResponseCode.SUCCESS);
 
             assertThat(watchers).contains("shop");
         }
     }
 
-    private Frame heartbeat(TestDoor.Client client, String... consumers) throws Exception {
+    private RemotingFrame heartbeat(TestDoor.Client client, String... consumers) throws Exception {
         return client.ask(
                 HEARTBEAT, Map.of(), "{\"clientID\":\"a\",\"consumerDataSet\":[" + String.join(",", consumers) + "]}");
     }
@@ -187,7 +187,7 @@ class HeartbeatsTest {
             assertThat(door.clients.filters.find("own", "t").orElseThrow().text())
                     .isEqualTo("a = 3");
             assertThat(heartbeat(client, consumer("own", "secret", "a = 4")).code())
-                    .isEqualTo(Result.NO_RIGHT);
+                    .isEqualTo(RemotingResponseCode.NO_PERMISSION);
             assertThat(door.clients.filters.find("own", "secret")).isEmpty();
         }
     }
@@ -198,10 +198,10 @@ class HeartbeatsTest {
         try (TestDoor.Client client = door.connect()) {
             client.ask(HEARTBEAT, Map.of(), "{\"clientID\":\"a\",\"producerDataSet\":[{\"groupName\":\"p\"}]}");
 
-            assertThat(door.clients.ask("p", "t", "", question)).isEqualTo(Offered.SENT);
-            assertThat(door.clients.ask("other", "t", "", question)).isEqualTo(Offered.GONE);
-            door.limits.answers().takeAnyway(door.limits.answers().max());
-            assertThat(door.clients.ask("p", "t", "", question)).isEqualTo(Offered.BUSY);
+            assertThat(door.clients.sendCheck("p", "t", "", question)).isEqualTo(OfferResult.SENT);
+            assertThat(door.clients.sendCheck("other", "t", "", question)).isEqualTo(OfferResult.GONE);
+            door.limits.responses().forceTake(door.limits.responses().max());
+            assertThat(door.clients.sendCheck("p", "t", "", question)).isEqualTo(OfferResult.BUSY);
         }
     }
 
@@ -209,7 +209,7 @@ class HeartbeatsTest {
     @Test
     void anAnswerGoesToTheClientThatAskedAndToNoOtherOfItsName() throws Exception {
         String name = "{\"clientID\":\"10.0.0.1@7\"}";
-        String question = Properties.text(Map.of(Properties.REPLY_TO, "10.0.0.1@7"));
+        String question = RemotingProperties.text(Map.of(RemotingProperties.REPLY_TO, "10.0.0.1@7"));
         try (TestDoor.Client thief = door.connect();
                 TestDoor.Client shop = door.connect();
                 TestDoor.Client other = door.connect()) {
@@ -221,14 +221,18 @@ class HeartbeatsTest {
                     Map.of("AccessKey", "shop", "topic", "t", "producerGroup", "p", "properties", question),
                     "why");
 
-            String to = StoredForm.properties(sessions.sent, RemotingParts.of(sessions.sent), "")
-                    .getOrDefault(Properties.REPLY_TO, "");
+            String to = RemotingMessageCodec.properties(sessions.sent, RemotingMessageProperties.of(sessions.sent), "")
+                    .getOrDefault(RemotingProperties.REPLY_TO, "");
             other.send(
                     RequestCode.REPLY.number(),
-                    Map.of("AccessKey", "other", "properties", Properties.text(Map.of(Properties.REPLY_TO, to))),
+                    Map.of(
+                            "AccessKey",
+                            "other",
+                            "properties",
+                            RemotingProperties.text(Map.of(RemotingProperties.REPLY_TO, to))),
                     "because");
 
-            Frame pushed = shop.next();
+            RemotingFrame pushed = shop.next();
             assertThat(pushed.body().toStringUtf8()).isEqualTo("because");
             assertThat(pushed.fields()).doesNotContainKey("AccessKey");
         }
@@ -237,27 +241,27 @@ class HeartbeatsTest {
     @Test
     void aConnectionHasRoomForSoManyGroups() throws Exception {
         try (TestDoor.Client client = door.connect()) {
-            String[] groups = IntStream.range(0, io.argosy.broker.protocol.remoting.Sessions.GROUPS_MAX)
+            String[] groups = IntStream.range(0, io.argosy.broker.protocol.remoting.RemotingClientSessions.GROUPS_MAX)
                     .mapToObj(i -> consumer("g" + i, "t", "a = 1"))
                     .toArray(String[]::new);
-            assertThat(heartbeat(client, groups).code()).isEqualTo(Result.DONE);
-            assertThat(heartbeat(client, consumer("g0", "t", "a = 2")).code()).isEqualTo(Result.DONE);
+            assertThat(heartbeat(client, groups).code()).isEqualTo(RemotingResponseCode.SUCCESS);
+            assertThat(heartbeat(client, consumer("g0", "t", "a = 2")).code()).isEqualTo(RemotingResponseCode.SUCCESS);
 
-            Frame refused = heartbeat(client, consumer("more", "t", "a = 1"));
+            RemotingFrame refused = heartbeat(client, consumer("more", "t", "a = 1"));
 
-            assertThat(refused.code()).isEqualTo(Result.ILLEGAL);
+            assertThat(refused.code()).isEqualTo(RemotingResponseCode.ILLEGAL);
             assertThat(refused.remark()).contains("256 groups");
         }
     }
 
     @Test
     void subscriptionsOfAConnectionHaveALimitTogether() throws Exception {
-        String half = "x".repeat(Request.TEXT_BYTES_MAX / 2);
+        String half = "x".repeat(RemotingRequest.TEXT_BYTES_MAX / 2);
         try (TestDoor.Client client = door.connect()) {
-            assertThat(heartbeat(client, consumer("g1", "t", half)).code()).isEqualTo(Result.DONE);
-            assertThat(heartbeat(client, consumer("g1", "t", half)).code()).isEqualTo(Result.DONE);
+            assertThat(heartbeat(client, consumer("g1", "t", half)).code()).isEqualTo(RemotingResponseCode.SUCCESS);
+            assertThat(heartbeat(client, consumer("g1", "t", half)).code()).isEqualTo(RemotingResponseCode.SUCCESS);
 
-            assertThat(heartbeat(client, consumer("g2", "t", half)).code()).isEqualTo(Result.ILLEGAL);
+            assertThat(heartbeat(client, consumer("g2", "t", half)).code()).isEqualTo(RemotingResponseCode.ILLEGAL);
             assertThat(heartbeat(client, consumer("g1", "t", half + half)).remark())
                     .contains("524288 are allowed");
         }
@@ -289,16 +293,16 @@ class HeartbeatsTest {
     @ValueSource(strings = {"own", "foreign"})
     void theSubscriptionsOfAUserAreLimitedOverAllOfItsConnections(String group) throws Exception {
         ByteBudget memory = door.limits.sessions();
-        memory.takeAnyway(memory.max() * 5 / 8); // Leaves room for fewer than ten of the heartbeats below.
+        memory.forceTake(memory.max() * 5 / 8); // Leaves room for fewer than ten of the heartbeats below.
         String large = "{\"clientID\":\"a\",\"consumerDataSet\":[" + consumer(group, "t", "x".repeat(250_000)) + "]}";
         String small = "{\"clientID\":\"a\",\"consumerDataSet\":[" + consumer("own", "t", "a = 1") + "]}";
         List<TestDoor.Client> clients = new ArrayList<>();
         try (TestDoor.Client shop = door.connect()) {
-            Frame response;
+            RemotingFrame response;
             do {
                 clients.add(door.connect());
                 response = clients.get(clients.size() - 1).ask(HEARTBEAT, Map.of("AccessKey", "tenant"), large);
-            } while (response.code() != Result.BUSY && clients.size() < 10);
+            } while (response.code() != RemotingResponseCode.BUSY && clients.size() < 10);
 
             assertThat(response.remark()).contains("session memory");
             assertThat(clients.get(0)
@@ -306,7 +310,7 @@ class HeartbeatsTest {
                             .remark())
                     .doesNotContain("session memory");
             assertThat(shop.ask(HEARTBEAT, Map.of("AccessKey", "shop"), small).code())
-                    .isEqualTo(Result.DONE);
+                    .isEqualTo(RemotingResponseCode.SUCCESS);
         } finally {
             for (TestDoor.Client client : clients) {
                 client.close();

@@ -20,11 +20,11 @@ import io.argosy.proto.v2.MessagingServiceGrpc;
 import io.argosy.proto.v2.PullMessageRequest;
 import io.argosy.proto.v2.PullMessageResponse;
 import io.argosy.proto.v2.TelemetryCommand;
-import io.argosy.server.remoting.Frame;
-import io.argosy.server.remoting.Json;
-import io.argosy.server.remoting.Language;
+import io.argosy.server.remoting.ClientLanguages;
+import io.argosy.server.remoting.RemotingFrame;
+import io.argosy.server.remoting.RemotingJson;
+import io.argosy.server.remoting.RemotingResponseCode;
 import io.argosy.server.remoting.RequestCode;
-import io.argosy.server.remoting.Result;
 import io.argosy.wire.grpc.RawBytesMarshaller;
 import io.argosy.wire.protocol.Statuses;
 import io.grpc.ServerInterceptors;
@@ -136,7 +136,7 @@ class OperatorChangesTest {
 
     private void sendAsCpp(int code, Map<String, String> fields, String text) throws IOException {
         ByteString body = ByteString.copyFromUtf8(text);
-        Frame frame = new Frame(true, code, Language.number("CPP"), 63, 1, 0, "", fields, body);
+        RemotingFrame frame = new RemotingFrame(true, code, ClientLanguages.number("CPP"), 63, 1, 0, "", fields, body);
         client.socket.getOutputStream().write(frame.encodeHead());
         client.socket.getOutputStream().write(body.toByteArray());
     }
@@ -152,9 +152,9 @@ class OperatorChangesTest {
                 Map.of("consumerGroup", "g", "topic", "t", "queueId", "0"),
                 "");
 
-        Frame response = client.next();
+        RemotingFrame response = client.next();
 
-        assertThat(response.code()).isEqualTo(Result.DONE);
+        assertThat(response.code()).isEqualTo(RemotingResponseCode.SUCCESS);
         assertThat(response.fields()).containsEntry("offset", "-2");
     }
 
@@ -162,36 +162,36 @@ class OperatorChangesTest {
     void theCppClientGetsAnOffsetResetAsAList() throws IOException {
         sendAsCpp(34, Map.of(), heartbeat("\"consumeType\":1,\"messageModel\":1"));
 
-        Frame reset = client.next();
+        RemotingFrame reset = client.next();
         while (reset.code() != RESET_OFFSETS) {
             reset = client.next();
         }
 
-        assertThat(Json.parse(reset.body().toStringUtf8()).objects("offsetTable"))
-                .extracting(Json::texts)
+        assertThat(RemotingJson.parse(reset.body().toStringUtf8()).objects("offsetTable"))
+                .extracting(RemotingJson::texts)
                 .containsExactly(Map.of("brokerName", "g1", "topic", "t", "queueId", "1", "offset", "7"));
     }
 
     @Test
     void aBroadcastConsumerBeyondTheEndContinuesAtTheFirstMessage() throws IOException {
         Map<String, String> pull = Map.of("consumerGroup", "g", "topic", "t", "queueId", "0", "queueOffset", "9");
-        assertThat(client.ask(11, pull, "").code()).isEqualTo(Result.MOVED);
+        assertThat(client.ask(11, pull, "").code()).isEqualTo(RemotingResponseCode.MOVED);
         client.ask(34, Map.of(), heartbeat("\"messageModel\":\"BROADCASTING\""));
 
-        Frame response = client.ask(11, pull, "");
+        RemotingFrame response = client.ask(11, pull, "");
 
-        assertThat(response.code()).isEqualTo(Result.FILTERED);
+        assertThat(response.code()).isEqualTo(RemotingResponseCode.FILTERED);
         assertThat(response.fields()).containsEntry("nextBeginOffset", "0");
     }
 
     @Test
     void aResetOfOneQueueToAnOffsetIsAppliedWithoutForceAndAtAnyReplica() throws IOException {
-        Frame response = client.ask(
+        RemotingFrame response = client.ask(
                 222,
                 Map.of("group", "g", "topic", "t", "timestamp", "0", "queueId", "0", "offset", "3", "isForce", "false"),
                 "");
 
-        assertThat(response.code()).isEqualTo(Result.DONE);
+        assertThat(response.code()).isEqualTo(RemotingResponseCode.SUCCESS);
         assertThat(seeks)
                 .containsExactly(SeekGroupRequest.newBuilder()
                         .setGroup("g")
@@ -204,14 +204,15 @@ class OperatorChangesTest {
     @Test
     void differentReadAndWriteQueueCountsAreRejected() throws IOException {
         for (String write : List.of("4", "16")) {
-            Frame response = client.ask(17, Map.of("topic", "t", "readQueueNums", "8", "writeQueueNums", write), "");
+            RemotingFrame response =
+                    client.ask(17, Map.of("topic", "t", "readQueueNums", "8", "writeQueueNums", write), "");
 
-            assertThat(response.code()).isEqualTo(Result.ILLEGAL);
+            assertThat(response.code()).isEqualTo(RemotingResponseCode.ILLEGAL);
             assertThat(response.remark()).contains("the same number to -r and -w");
         }
     }
 
-    private Frame updateGroup(String fields) throws IOException {
+    private RemotingFrame updateGroup(String fields) throws IOException {
         return client.ask(200, Map.of(), "{\"groupName\":\"g\",\"retryMaxTimes\":16," + fields + "}");
     }
 

@@ -4,13 +4,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.argosy.broker.log.RemotingParts;
+import io.argosy.broker.log.RemotingMessageProperties;
 import io.argosy.proto.v2.Message;
-import io.argosy.server.remoting.Properties;
-import io.argosy.server.remoting.ReplyTopics;
-import io.argosy.server.remoting.Routes;
+import io.argosy.server.remoting.RemotingProperties;
+import io.argosy.server.remoting.RemotingRouteHandler;
+import io.argosy.server.remoting.ReplyTopicRouting;
 import io.argosy.wire.route.RouteSource;
-import io.argosy.wire.route.RouteSource.Group;
+import io.argosy.wire.route.RouteSource.BrokerGroup;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -24,39 +24,44 @@ class ReplyRoutingTest {
 
     private static final byte[] OLD_KEY = "old".getBytes(UTF_8);
     private static final byte[] NEW_KEY = "new".getBytes(UTF_8);
-    private static final Map<String, String> REQUEST = Map.of(Properties.REPLY_TO, "host@7", "CORRELATION_ID", "c1");
+    private static final Map<String, String> REQUEST =
+            Map.of(RemotingProperties.REPLY_TO, "host@7", "CORRELATION_ID", "c1");
 
     private static Map<String, String> signed(String user, Map<String, String> sent, byte[]... keys) {
         Map<String, String> properties = new HashMap<>(sent);
-        new ReplyAddresses(() -> List.of(keys), () -> true).sign(user, properties);
+        new ReplyAddressSigner(() -> List.of(keys), () -> true).sign(user, properties);
         return properties;
     }
 
-    private static ClientName verified(Map<String, String> reply, byte[]... keys) {
-        return new ReplyAddresses(() -> List.of(keys), () -> true).verify(reply);
+    private static RemotingClientIdentity verified(Map<String, String> reply, byte[]... keys) {
+        return new ReplyAddressSigner(() -> List.of(keys), () -> true).verify(reply);
     }
 
     @Test
     void anAddressIsValidOnEveryBrokerDuringARotationAndAfterForwarding() {
-        ClientName bank = new ClientName("bank", "host@7");
+        RemotingClientIdentity bank = new RemotingClientIdentity("bank", "host@7");
 
         assertThat(verified(signed("bank", REQUEST, OLD_KEY, NEW_KEY), OLD_KEY)).isEqualTo(bank);
         assertThat(verified(signed("bank", REQUEST, NEW_KEY), OLD_KEY, NEW_KEY)).isEqualTo(bank);
         assertThat(verified(signed("relay", signed("bank", REQUEST, OLD_KEY), OLD_KEY), OLD_KEY))
                 .isEqualTo(bank);
-        assertThat(verified(signed("", REQUEST, OLD_KEY), OLD_KEY)).isEqualTo(new ClientName("", "host@7"));
+        assertThat(verified(signed("", REQUEST, OLD_KEY), OLD_KEY)).isEqualTo(new RemotingClientIdentity("", "host@7"));
     }
 
     @Test
     void anAddressCannotBeMadeUpOrUsedForAnotherRequest() {
-        String address = Objects.requireNonNull(signed("bank", REQUEST, OLD_KEY).get(Properties.REPLY_TO));
-        String own = Objects.requireNonNull(signed("thief", REQUEST, OLD_KEY).get(Properties.REPLY_TO));
+        String address = Objects.requireNonNull(signed("bank", REQUEST, OLD_KEY).get(RemotingProperties.REPLY_TO));
+        String own = Objects.requireNonNull(signed("thief", REQUEST, OLD_KEY).get(RemotingProperties.REPLY_TO));
 
         assertThat(List.of(
-                        Map.of(Properties.REPLY_TO, "argosy-user=bank;host@7", "CORRELATION_ID", "c1"),
-                        Map.of(Properties.REPLY_TO, own.replace("thief", "bank"), "CORRELATION_ID", "c1"),
-                        Map.of(Properties.REPLY_TO, address.replace("host@7", "host@8"), "CORRELATION_ID", "c1"),
-                        Map.of(Properties.REPLY_TO, address, "CORRELATION_ID", "c2")))
+                        Map.of(RemotingProperties.REPLY_TO, "argosy-user=bank;host@7", "CORRELATION_ID", "c1"),
+                        Map.of(RemotingProperties.REPLY_TO, own.replace("thief", "bank"), "CORRELATION_ID", "c1"),
+                        Map.of(
+                                RemotingProperties.REPLY_TO,
+                                address.replace("host@7", "host@8"),
+                                "CORRELATION_ID",
+                                "c1"),
+                        Map.of(RemotingProperties.REPLY_TO, address, "CORRELATION_ID", "c2")))
                 .allSatisfy(reply -> assertThatThrownBy(() -> verified(reply, OLD_KEY))
                         .hasMessageContaining("reply address is not valid"));
     }
@@ -64,37 +69,38 @@ class ReplyRoutingTest {
     private static RouteSource replicaOf(String own, String... others) {
         return new RouteSource() {
             @Override
-            public List<Group> groups() {
+            public List<BrokerGroup> groups() {
                 return Stream.concat(ownGroups().stream(), otherGroups().stream())
                         .toList();
             }
 
             @Override
-            public List<Group> ownGroups() {
+            public List<BrokerGroup> ownGroups() {
                 return List.of(group(own));
             }
 
             @Override
-            public List<Group> otherGroups() {
+            public List<BrokerGroup> otherGroups() {
                 return Stream.of(others).map(ReplyRoutingTest::group).toList();
             }
 
             @Override
-            public List<Place> places(String topic) {
+            public List<TopicQueues> places(String topic) {
                 return List.of();
             }
         };
     }
 
-    private static Group group(String name) {
-        return new Group(name, Optional.empty(), 1, Optional.of(1), List.of(), Optional.empty());
+    private static BrokerGroup group(String name) {
+        return new BrokerGroup(name, Optional.empty(), 1, Optional.of(1), List.of(), Optional.empty());
     }
 
     /** Returns the properties that a consumer sees. */
     private static Map<String, String> delivered(Map<String, String> sent, RouteSource receiver) {
-        Message stored = Replies.withBrokerGroup(Message.getDefaultInstance(), sent, receiver);
+        Message stored = ReplyHandler.withBrokerGroup(Message.getDefaultInstance(), sent, receiver);
         Map<String, String> properties = new HashMap<>(sent);
-        properties.putAll(StoredForm.properties(stored, RemotingParts.of(stored), Routes.CLUSTER));
+        properties.putAll(RemotingMessageCodec.properties(
+                stored, RemotingMessageProperties.of(stored), RemotingRouteHandler.CLUSTER));
         return properties;
     }
 
@@ -103,21 +109,23 @@ class ReplyRoutingTest {
         Map<String, String> request = delivered(REQUEST, replicaOf("g2", "g1"));
         Map<String, String> forwarded = delivered(request, replicaOf("g1", "g2"));
 
-        assertThat(Stream.of(request, forwarded).map(properties -> properties.get(Properties.CLUSTER) + "_REPLY_TOPIC"))
+        assertThat(Stream.of(request, forwarded)
+                        .map(properties -> properties.get(RemotingProperties.CLUSTER) + "_REPLY_TOPIC"))
                 .allSatisfy(topic -> {
-                    assertThat(ReplyTopics.groupsOf(topic, replicaOf("g1", "g2")))
+                    assertThat(ReplyTopicRouting.groupsOf(topic, replicaOf("g1", "g2")))
                             .containsExactly(group("g2"));
-                    assertThat(ReplyTopics.groupsOf("shop%" + topic, replicaOf("g1", "g2")))
+                    assertThat(ReplyTopicRouting.groupsOf("shop%" + topic, replicaOf("g1", "g2")))
                             .containsExactly(group("g2"));
                 });
     }
 
     @Test
     void otherMessagesAndTopicsAreNotAffected() {
-        assertThat(delivered(REQUEST, replicaOf("g1"))).containsEntry(Properties.CLUSTER, "argosy");
-        assertThat(delivered(Map.of(), replicaOf("g1", "g2"))).containsEntry(Properties.CLUSTER, "argosy");
-        assertThat(ReplyTopics.groupsOf(Routes.REPLY_TOPIC, replicaOf("g1"))).containsExactly(group("g1"));
-        assertThat(ReplyTopics.groupsOf("argosy-own_REPLY_TOPIC", replicaOf("g1")))
+        assertThat(delivered(REQUEST, replicaOf("g1"))).containsEntry(RemotingProperties.CLUSTER, "argosy");
+        assertThat(delivered(Map.of(), replicaOf("g1", "g2"))).containsEntry(RemotingProperties.CLUSTER, "argosy");
+        assertThat(ReplyTopicRouting.groupsOf(RemotingRouteHandler.REPLY_TOPIC, replicaOf("g1")))
+                .containsExactly(group("g1"));
+        assertThat(ReplyTopicRouting.groupsOf("argosy-own_REPLY_TOPIC", replicaOf("g1")))
                 .isEmpty();
     }
 }

@@ -14,11 +14,11 @@ import io.argosy.proto.v2.SendMessageRequest;
 import io.argosy.proto.v2.SendMessageResponse;
 import io.argosy.proto.v2.Status;
 import io.argosy.server.listener.ClientConnection;
-import io.argosy.server.listener.ClientPort;
-import io.argosy.server.remoting.Properties;
+import io.argosy.server.listener.ClientListenerFactory;
+import io.argosy.server.remoting.RemotingProperties;
+import io.argosy.server.remoting.RemotingResponseCode;
 import io.argosy.server.remoting.RemotingSocket;
 import io.argosy.server.remoting.RemotingSocket.Received;
-import io.argosy.server.remoting.Result;
 import io.argosy.wire.grpc.RawBytesMarshaller;
 import io.argosy.wire.protocol.Statuses;
 import io.grpc.Metadata;
@@ -101,12 +101,13 @@ class SendLimitsTest {
     void aCompressedBodyIsStoredUncompressedUpToTheMaximumSize() throws Exception {
         try (RemotingSocket client = connect("shop")) {
             assertThat(client.call(SEND, COMPRESSED, compressedZeros(100_000)).code())
-                    .isEqualTo(Result.DONE);
+                    .isEqualTo(RemotingResponseCode.SUCCESS);
             assertThat(leader.messages.get(0).getBody()).isEqualTo(ByteString.copyFrom(new byte[100_000]));
 
-            Received rejection = client.call(SEND, COMPRESSED, compressedZeros(ClientPort.BODY_BYTES_MAX + 1));
+            Received rejection =
+                    client.call(SEND, COMPRESSED, compressedZeros(ClientListenerFactory.BODY_BYTES_MAX + 1));
 
-            assertThat(rejection.code()).isEqualTo(Result.ILLEGAL);
+            assertThat(rejection.code()).isEqualTo(RemotingResponseCode.ILLEGAL);
             assertThat(rejection.remark()).contains("4194304");
         }
     }
@@ -119,7 +120,7 @@ class SendLimitsTest {
             Received rejection =
                     client.call(SEND, sendFields("t", "sysFlag", systemFlag), ByteString.fromHex("04224d180000000000"));
 
-            assertThat(rejection.code()).isEqualTo(Result.ILLEGAL);
+            assertThat(rejection.code()).isEqualTo(RemotingResponseCode.ILLEGAL);
             assertThat(rejection.remark()).contains("cannot be decompressed");
         }
     }
@@ -135,15 +136,15 @@ class SendLimitsTest {
                 tenant.call(SEND, COMPRESSED, corrupt);
             }
 
-            assertThat(sameUser.call(SEND, COMPRESSED, large).code()).isEqualTo(Result.UNAVAILABLE);
+            assertThat(sameUser.call(SEND, COMPRESSED, large).code()).isEqualTo(RemotingResponseCode.UNAVAILABLE);
             assertThat(sameUser.call(SEND, BATCH, batchOf(1_000)).remark()).contains("128 MiB per second");
             assertThat(leader.messages).isEmpty();
             assertThat(sameUser.call(SEND, COMPRESSED, compressedZeros(60_000)).code())
-                    .isEqualTo(Result.DONE);
-            assertThat(shop.call(SEND, COMPRESSED, large).code()).isEqualTo(Result.DONE);
+                    .isEqualTo(RemotingResponseCode.SUCCESS);
+            assertThat(shop.call(SEND, COMPRESSED, large).code()).isEqualTo(RemotingResponseCode.SUCCESS);
 
             door.later = Duration.ofSeconds(1);
-            assertThat(sameUser.call(SEND, COMPRESSED, large).code()).isEqualTo(Result.DONE);
+            assertThat(sameUser.call(SEND, COMPRESSED, large).code()).isEqualTo(RemotingResponseCode.SUCCESS);
         }
     }
 
@@ -169,7 +170,7 @@ class SendLimitsTest {
 
             assertThat(List.of(tooMany, tooLarge, truncated))
                     .extracting(Received::code)
-                    .containsOnly(Result.ILLEGAL);
+                    .containsOnly(RemotingResponseCode.ILLEGAL);
             assertThat(tooMany.remark()).contains("more than 65535 messages");
             assertThat(tooLarge.remark()).contains("5242880 bytes");
             assertThat(leader.messages).isEmpty();
@@ -179,7 +180,7 @@ class SendLimitsTest {
     /** Quadratic parsing would take hours. */
     @Test
     void propertiesWithoutValuesAreParsedInLinearTime() {
-        assertThat(Properties.parse("\2".repeat(20_000_000) + "name\1value"))
+        assertThat(RemotingProperties.parse("\2".repeat(20_000_000) + "name\1value"))
                 .containsExactly(Map.entry("name", "value"));
     }
 
@@ -201,7 +202,7 @@ class SendLimitsTest {
     void aNameServerRejectsSendsAndLargeFramesWithoutReadingThem() throws Exception {
         try (TestDoor nameServer = TestDoor.open(0, List.of());
                 RemotingSocket client = new RemotingSocket(nameServer.port(), "", "")) {
-            nameServer.limits.requests().takeAnyway(nameServer.limits.requests().max());
+            nameServer.limits.requests().forceTake(nameServer.limits.requests().max());
 
             assertThat(List.of(
                             client.call(SEND, COMPRESSED, "not compressed"),
@@ -209,7 +210,7 @@ class SendLimitsTest {
                             client.call(SEND, BATCH, batchOf(200_000)),
                             client.call(105, Map.of("topic", "t"), batchOf(10_000))))
                     .allSatisfy(response -> assertThat(response.remark()).contains("send them to a broker"));
-            assertThat(client.call(105, Map.of("topic", "t"), "").code()).isEqualTo(Result.DONE);
+            assertThat(client.call(105, Map.of("topic", "t"), "").code()).isEqualTo(RemotingResponseCode.SUCCESS);
         }
     }
 

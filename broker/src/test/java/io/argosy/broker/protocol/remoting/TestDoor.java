@@ -7,13 +7,13 @@ import io.argosy.broker.protocol.rocketmq.ForwardingBrokerApi;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.MessageType;
 import io.argosy.server.listener.ClientLimits;
-import io.argosy.server.listener.ClientPort;
-import io.argosy.server.listener.ServerTls;
-import io.argosy.server.remoting.ClassicAudit;
-import io.argosy.server.remoting.ClassicClients;
-import io.argosy.server.remoting.ClassicKeys;
-import io.argosy.server.remoting.Frame;
-import io.argosy.wire.access.Identity;
+import io.argosy.server.listener.ClientListenerFactory;
+import io.argosy.server.listener.ClientPortTls;
+import io.argosy.server.remoting.RemotingAccessControl;
+import io.argosy.server.remoting.RemotingAuditLog;
+import io.argosy.server.remoting.RemotingDispatcher;
+import io.argosy.server.remoting.RemotingFrame;
+import io.argosy.wire.access.AuthenticationResult;
 import io.argosy.wire.name.Namespaces;
 import io.argosy.wire.route.RouteSource;
 import io.argosy.wire.tls.SelfSignedCertificate;
@@ -42,7 +42,7 @@ import java.util.stream.Stream;
 final class TestDoor implements AutoCloseable {
 
     /** The leader does not take classic clients. */
-    private static final RouteSource.Group GROUP = new RouteSource.Group(
+    private static final RouteSource.BrokerGroup GROUP = new RouteSource.BrokerGroup(
             "g1",
             Optional.empty(),
             1,
@@ -67,7 +67,7 @@ final class TestDoor implements AutoCloseable {
         }
     };
 
-    private static final MessageFinder NO_MESSAGES = new MessageFinder() {
+    private static final MessageLookupSource NO_MESSAGES = new MessageLookupSource() {
         @Override
         public void find(Query query, Consumer<List<Message>> answer, Consumer<String> failed) {
             answer.accept(List.of());
@@ -81,10 +81,10 @@ final class TestDoor implements AutoCloseable {
     };
 
     /** Returns a gate for a server without users and quotas. */
-    private static ProducerGate openGate() {
+    private static SendAdmission openGate() {
         byte[] key = new byte[32];
         new SecureRandom().nextBytes(key);
-        return new ProducerGate() {
+        return new SendAdmission() {
             @Override
             public Optional<BrokerError> sendRejection(String user, String clientId, String address, String topic) {
                 return Optional.empty();
@@ -111,18 +111,18 @@ final class TestDoor implements AutoCloseable {
         return new RouteSource.Replica(id, "b" + id, 10911, "b" + id + ":1", true, 0, classic, false);
     }
 
-    final List<ClassicAudit.Event> audited = new CopyOnWriteArrayList<>();
+    final List<RemotingAuditLog.Event> audited = new CopyOnWriteArrayList<>();
 
     /** Each user signs with its name alone. */
-    private final ClassicKeys keys = new ClassicKeys() {
+    private final RemotingAccessControl keys = new RemotingAccessControl() {
         @Override
-        public ClassicAudit audit() {
+        public RemotingAuditLog audit() {
             return audited::add;
         }
 
         @Override
-        public Identity identify(String accessKey, ByteString signed, String signature, boolean operator) {
-            return accessKey.isEmpty() ? Identity.NONE : new Identity(accessKey, "");
+        public AuthenticationResult identify(String accessKey, ByteString signed, String signature, boolean operator) {
+            return accessKey.isEmpty() ? AuthenticationResult.NONE : new AuthenticationResult(accessKey, "");
         }
 
         @Override
@@ -141,11 +141,11 @@ final class TestDoor implements AutoCloseable {
         }
     };
 
-    final ClassicClients protocol;
-    final ConnectedClients clients;
+    final RemotingDispatcher protocol;
+    final RemotingClientRegistry clients;
     final ClientLimits limits = ClientLimits.of(32 << 20, 32 << 20, 100);
     volatile Optional<String> closed = Optional.empty();
-    volatile List<RouteSource.Group> otherGroups = List.of();
+    volatile List<RouteSource.BrokerGroup> otherGroups = List.of();
     /** How far the server's clock is ahead of {@link #time}. */
     volatile Duration later = Duration.ZERO;
 
@@ -154,19 +154,19 @@ final class TestDoor implements AutoCloseable {
 
     private final Server server;
 
-    private TestDoor(int self, List<ServerServiceDefinition> services, MessageFinder finder) throws Exception {
+    private TestDoor(int self, List<ServerServiceDefinition> services, MessageLookupSource finder) throws Exception {
         RouteSource routes = new RouteSource() {
             @Override
-            public List<Group> groups() {
+            public List<BrokerGroup> groups() {
                 return Stream.concat(Stream.of(GROUP), otherGroups.stream()).toList();
             }
 
             @Override
-            public List<Place> places(String topic) {
-                return topic.equals("t") ? List.of(new Place(GROUP, 4, List.of(MessageType.NORMAL))) : List.of();
+            public List<TopicQueues> places(String topic) {
+                return topic.equals("t") ? List.of(new TopicQueues(GROUP, 4, List.of(MessageType.NORMAL))) : List.of();
             }
         };
-        ClassicClients.Parts common = new ClassicClients.Parts(
+        RemotingDispatcher.Dependencies common = new RemotingDispatcher.Dependencies(
                 services,
                 routes,
                 () -> Namespaces.NONE,
@@ -174,10 +174,10 @@ final class TestDoor implements AutoCloseable {
                 () -> time.instant().plus(later));
         RemotingHandlers handlers = new RemotingHandlers(
                 common,
-                new RemotingHandlers.Parts(
+                new RemotingHandlers.Dependencies(
                         self,
                         "g1",
-                        (topic, queueId) -> new QueueEnds.Ends(0, 0),
+                        (topic, queueId) -> new QueueBoundsLookup.Bounds(0, 0),
                         Map::of,
                         NO_TOPICS,
                         finder,
@@ -188,10 +188,10 @@ final class TestDoor implements AutoCloseable {
                         host -> CompletableFuture.completedFuture(List.of())),
                 ForwardingBrokerApi::new);
         clients = handlers.clients;
-        protocol = self == 0 ? new ClassicClients(common, Optional.empty()) : handlers.protocol();
-        server = ClientPort.builder(
+        protocol = self == 0 ? new RemotingDispatcher(common, Optional.empty()) : handlers.protocol();
+        server = ClientListenerFactory.builder(
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-                        ServerTls.of(SelfSignedCertificate.create("test", Instant.now(), new SecureRandom())),
+                        ClientPortTls.of(SelfSignedCertificate.create("test", Instant.now(), new SecureRandom())),
                         limits,
                         Optional.of(protocol))
                 .build()
@@ -203,7 +203,8 @@ final class TestDoor implements AutoCloseable {
         return new TestDoor(self, services, NO_MESSAGES);
     }
 
-    static TestDoor open(int self, List<ServerServiceDefinition> services, MessageFinder finder) throws Exception {
+    static TestDoor open(int self, List<ServerServiceDefinition> services, MessageLookupSource finder)
+            throws Exception {
         return new TestDoor(self, services, finder);
     }
 
@@ -233,29 +234,30 @@ final class TestDoor implements AutoCloseable {
         int send(int code, Map<String, String> fields, String text) throws IOException {
             int opaque = opaques.incrementAndGet();
             ByteString body = ByteString.copyFromUtf8(text);
-            socket.getOutputStream().write(new Frame(true, code, 0, 409, opaque, 0, "", fields, body).encodeHead());
+            socket.getOutputStream()
+                    .write(new RemotingFrame(true, code, 0, 409, opaque, 0, "", fields, body).encodeHead());
             socket.getOutputStream().write(body.toByteArray());
             return opaque;
         }
 
         /** The answer to it; what the server says by itself meanwhile is passed over. */
-        Frame ask(int code, Map<String, String> fields, String text) throws IOException {
+        RemotingFrame ask(int code, Map<String, String> fields, String text) throws IOException {
             int opaque = send(code, fields, text);
-            Frame frame = next();
+            RemotingFrame frame = next();
             while (!frame.isResponse() || frame.opaque() != opaque) {
                 frame = next();
             }
             return frame;
         }
 
-        Frame next() throws IOException {
+        RemotingFrame next() throws IOException {
             DataInputStream in = new DataInputStream(socket.getInputStream());
             byte[] frame = new byte[in.readInt()];
             in.readFully(frame);
             ByteBuffer bytes = ByteBuffer.wrap(frame);
             int second = bytes.getInt();
-            int header = Frame.headerBytes(second);
-            return Frame.decode(second, bytes.slice(4, header))
+            int header = RemotingFrame.headerBytes(second);
+            return RemotingFrame.decode(second, bytes.slice(4, header))
                     .withBody(ByteString.copyFrom(frame, 4 + header, frame.length - 4 - header));
         }
 

@@ -1,22 +1,22 @@
 package io.argosy.broker.protocol.rocketmq;
 
-import io.argosy.broker.leader.core.Timers;
+import io.argosy.broker.leader.core.MonotonicScheduler;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
 
 /** Timers in real time until a test freezes them. Actions that are delayed after that run only in {@link #pass}. */
-final class FreezableTimers implements Timers, AutoCloseable {
+final class FreezableTimers implements MonotonicScheduler, AutoCloseable {
 
     private record Delayed(long dueNanos, Runnable action) {}
 
-    private final ScheduledTimers real;
+    private final SystemTimeScheduler real;
     private final List<Delayed> delayed = new ArrayList<>();
     private volatile OptionalLong frozenNanos = OptionalLong.empty();
 
     FreezableTimers(String threadName) {
-        real = new ScheduledTimers(threadName);
+        real = new SystemTimeScheduler(threadName);
     }
 
     void freeze() {

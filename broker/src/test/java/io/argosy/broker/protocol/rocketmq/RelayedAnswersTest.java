@@ -76,7 +76,7 @@ final class RelayedAnswersTest {
 
     @Test
     void followerWhoseClientsDoNotReadFetchesNoMore() {
-        answers(1).takeAnyway(answers(1).max());
+        answers(1).forceTake(answers(1).max());
 
         ReceiveMessageResponse first = client.blocking()
                 .receiveMessage(
@@ -93,14 +93,14 @@ final class RelayedAnswersTest {
 
     @Test
     void leaderWithoutMemoryForARequestRefusesIt() {
-        requests(2).takeAnyway(requests(2).max());
+        requests(2).forceTake(requests(2).max());
 
         assertThat(client.blocking()
                         .sendMessage(ToyClient.send("more"))
                         .getStatus()
                         .getCode())
                 .isEqualTo(Code.TOO_MANY_REQUESTS);
-        requests(2).giveBack(requests(2).max());
+        requests(2).release(requests(2).max());
 
         assertThat(client.blocking()
                         .sendMessage(ToyClient.send("more"))
@@ -111,7 +111,7 @@ final class RelayedAnswersTest {
     }
 
     private ByteBudget answers(int replica) {
-        return group.replica(replica).clientLimits.answers();
+        return group.replica(replica).clientLimits.responses();
     }
 
     private ByteBudget requests(int replica) {

@@ -2,7 +2,7 @@ package io.argosy.broker.protocol.rocketmq;
 
 import io.argosy.raft.FreePort;
 import io.argosy.raft.ReplicaId;
-import io.argosy.server.listener.ServerTls;
+import io.argosy.server.listener.ClientPortTls;
 import io.argosy.wire.tls.SelfSignedCertificate;
 import java.net.InetSocketAddress;
 import java.security.SecureRandom;
@@ -19,7 +19,7 @@ final class ToyGroup {
     /** For clients that do not retry: on a busy machine, connecting to the leader can outlast the default hold. */
     static final RelayLimits LONG_HOLD = new RelayLimits(
             Duration.ofMinutes(1),
-            RelayLimits.DEFAULT.answerMargin(),
+            RelayLimits.DEFAULT.deadlineMargin(),
             RelayLimits.DEFAULT.heldBytesMax(),
             RelayLimits.DEFAULT.pauseMin(),
             RelayLimits.DEFAULT.pauseMax());
@@ -29,7 +29,7 @@ final class ToyGroup {
     private long term;
 
     ToyGroup(RelayLimits limits) throws Exception {
-        ServerTls tls = ServerTls.of(SelfSignedCertificate.create("toy", Instant.now(), new SecureRandom()));
+        ClientPortTls tls = ClientPortTls.of(SelfSignedCertificate.create("toy", Instant.now(), new SecureRandom()));
         Map<ReplicaId, InetSocketAddress> peers = new HashMap<>();
         for (int id = 1; id <= 3; id++) {
             peers.put(new ReplicaId(id), FreePort.address());

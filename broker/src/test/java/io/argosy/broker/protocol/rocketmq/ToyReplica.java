@@ -2,24 +2,24 @@ package io.argosy.broker.protocol.rocketmq;
 
 import com.google.protobuf.ByteString;
 import io.argosy.broker.api.CallContext;
-import io.argosy.broker.leader.access.ClientRights;
+import io.argosy.broker.leader.access.ClientAuthorizer;
+import io.argosy.broker.leader.core.LeaderMemoryBudget;
 import io.argosy.broker.leader.core.Leadership;
-import io.argosy.broker.leader.core.WorkingMemory;
 import io.argosy.broker.leader.quota.QuotaMeter;
-import io.argosy.broker.leader.quota.UserQuotas;
+import io.argosy.broker.leader.quota.UserQuotaRegistry;
 import io.argosy.broker.leader.session.ClientRegistry;
-import io.argosy.broker.protocol.rocketmq.ClientCall.Messages;
-import io.argosy.broker.protocol.rocketmq.ClientCall.WithoutLeader;
-import io.argosy.broker.protocol.rocketmq.ClientPlaneServer.Parts;
+import io.argosy.broker.protocol.rocketmq.BrokerClientServer.Dependencies;
+import io.argosy.broker.protocol.rocketmq.LeaderMethod.MessageFlow;
+import io.argosy.broker.protocol.rocketmq.LeaderMethod.NoLeaderResponse;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.MessageType;
 import io.argosy.proto.v2.SendMessageResponse;
 import io.argosy.proto.v2.Status;
 import io.argosy.raft.ReplicaId;
 import io.argosy.server.listener.ClientLimits;
-import io.argosy.server.listener.ServerTls;
-import io.argosy.server.session.SettingsAnswer;
-import io.argosy.server.session.SettingsPolicy;
+import io.argosy.server.listener.ClientPortTls;
+import io.argosy.server.session.ClientSettingsNegotiator;
+import io.argosy.server.session.ClientSettingsPolicy;
 import io.argosy.wire.auth.ClusterSecret;
 import io.argosy.wire.auth.PeerAuthenticator;
 import io.argosy.wire.auth.PeerProver;
@@ -65,11 +65,11 @@ final class ToyReplica {
 
     final int id;
     final ToyLeadership leadership = new ToyLeadership();
-    final ClientRegistry clients =
-            new ClientRegistry(0, System::nanoTime, new WorkingMemory(16 << 20).of(WorkingMemory.Use.SUBSCRIPTIONS));
+    final ClientRegistry clients = new ClientRegistry(
+            0, System::nanoTime, new LeaderMemoryBudget(16 << 20).of(LeaderMemoryBudget.Use.SUBSCRIPTIONS));
     final ClientLimits clientLimits = ClientLimits.of(64 << 20, 16 << 20, 1000);
-    final ClientRights rights = new ClientRights(SECRET, InstantSource.system());
-    final ClientPlaneServer plane;
+    final ClientAuthorizer rights = new ClientAuthorizer(SECRET, InstantSource.system());
+    final BrokerClientServer plane;
     private final ToyStore store;
     final FreezableTimers timers;
     private final int peerPort;
@@ -79,7 +79,7 @@ final class ToyReplica {
     volatile Optional<CallContext> lastReceive = Optional.empty();
     private volatile List<RouteSource.Replica> replicas = List.of();
 
-    ToyReplica(int id, Map<ReplicaId, InetSocketAddress> peers, ToyStore store, ServerTls tls, RelayLimits limits)
+    ToyReplica(int id, Map<ReplicaId, InetSocketAddress> peers, ToyStore store, ClientPortTls tls, RelayLimits limits)
             throws IOException {
         this.id = id;
         this.store = store;
@@ -87,43 +87,43 @@ final class ToyReplica {
         SecureRandom random = new SecureRandom();
         Map<ReplicaId, InetSocketAddress> others = new HashMap<>(peers);
         peerPort = Objects.requireNonNull(others.remove(new ReplicaId(id))).getPort();
-        plane = new ClientPlaneServer(new Parts(
+        plane = new BrokerClientServer(new Dependencies(
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                 tls,
                 leadership,
                 new Routes(),
                 Map.of(
                         "SendMessage",
-                        new ClientCall(
+                        new LeaderMethod(
                                 (context, request, sink) -> {
                                     lastSend = Optional.of(context);
                                     lead(answer -> store.send(request, answer), sink);
                                 },
-                                Messages.IN,
-                                WithoutLeader.SEND_AGAIN),
+                                MessageFlow.IN,
+                                NoLeaderResponse.SEND_AGAIN),
                         "ReceiveMessage",
-                        new ClientCall(
+                        new LeaderMethod(
                                 (context, request, sink) -> {
                                     lastReceive = Optional.of(context);
                                     lead(answer -> store.receive(request, answer), sink);
                                 },
-                                Messages.OUT,
-                                WithoutLeader.NO_MESSAGE),
+                                MessageFlow.OUT,
+                                NoLeaderResponse.NO_MESSAGE),
                         "AckMessage",
-                        new ClientCall(
+                        new LeaderMethod(
                                 (context, request, sink) -> lead(answer -> store.ack(request, answer), sink),
-                                Messages.NONE,
-                                WithoutLeader.REPEAT),
+                                MessageFlow.NONE,
+                                NoLeaderResponse.REPEAT),
                         "ChangeInvisibleDuration",
-                        new ClientCall(
+                        new LeaderMethod(
                                 (context, request, sink) -> lead(answer -> {}, sink),
-                                Messages.NONE,
-                                WithoutLeader.REPEAT)),
+                                MessageFlow.NONE,
+                                NoLeaderResponse.REPEAT)),
                 clients,
                 rights,
                 () -> Namespaces.NONE,
-                new UserQuotas((user, quota) -> new QuotaMeter.Counts(() -> {}, () -> {}), () -> 0),
-                new SettingsAnswer(SettingsPolicy.DEFAULT),
+                new UserQuotaRegistry((user, quota) -> new QuotaMeter.Counts(() -> {}, () -> {}), () -> 0),
+                new ClientSettingsNegotiator(ClientSettingsPolicy.DEFAULT),
                 peer -> Optional.ofNullable(others.get(peer)),
                 new PeerProver(SECRET, "toy/" + id, random, Duration.ofSeconds(2)),
                 limits,
@@ -162,7 +162,7 @@ final class ToyReplica {
     private Server openPeerPort() throws IOException {
         NettyServerBuilder builder = PeerEndpoints.listener(
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), peerPort),
-                ClientPlaneServer.RELAY_FRAME_BYTES_MAX);
+                BrokerClientServer.RELAY_FRAME_BYTES_MAX);
         new PeerAuthenticator(SECRET, new SecureRandom(), System::nanoTime).guard(builder);
         return builder.addService(plane.relayService()).build().start();
     }
@@ -203,7 +203,7 @@ final class ToyReplica {
         public void next(ByteString response) {}
 
         @Override
-        public List<ByteString> refusal(Status status) {
+        public List<ByteString> errorResponses(Status status) {
             return List.of();
         }
 
@@ -224,9 +224,9 @@ final class ToyReplica {
 
     private final class Routes implements RouteSource {
         @Override
-        public List<Group> groups() {
+        public List<BrokerGroup> groups() {
             Leadership.View view = leadership.view();
-            return List.of(new Group(
+            return List.of(new BrokerGroup(
                     "g1",
                     Optional.empty(),
                     view.term(),
@@ -236,21 +236,21 @@ final class ToyReplica {
         }
 
         @Override
-        public List<Place> places(String topic) {
+        public List<TopicQueues> places(String topic) {
             return topic.equals("known")
-                    ? List.of(new Place(groups().get(0), 4, List.of(MessageType.NORMAL)))
+                    ? List.of(new TopicQueues(groups().get(0), 4, List.of(MessageType.NORMAL)))
                     : List.of();
         }
     }
 
-    private static final class CaughtUp implements CatchUp {
+    private static final class CaughtUp implements StartupCatchUpStatus {
         @Override
         public boolean isOver() {
             return true;
         }
 
         @Override
-        public boolean lacksMuch() {
+        public boolean isFarBehind() {
             return false;
         }
     }

@@ -5,10 +5,10 @@ import com.google.protobuf.MessageLite;
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.leader.core.Leadership;
 import io.argosy.broker.protocol.rocketmq.ResponseSink;
-import io.argosy.broker.protocol.rocketmq.UnknownOutcome;
+import io.argosy.broker.protocol.rocketmq.RetriedSendResponseRewriter;
 import io.argosy.proto.v2.Status;
-import io.argosy.wire.access.Identity;
-import io.argosy.wire.protocol.ClientMethod;
+import io.argosy.wire.access.AuthenticationResult;
+import io.argosy.wire.protocol.ClientRpcMethod;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -203,7 +203,7 @@ final class Connection {
                     .handle(
                             new CallContext(
                                     clientId,
-                                    Identity.NONE,
+                                    AuthenticationResult.NONE,
                                     "",
                                     language,
                                     "5.0.7",
@@ -288,10 +288,10 @@ final class Connection {
         }
 
         @Override
-        public List<ByteString> refusal(Status status) {
-            return ClientMethod.named(call.method)
+        public List<ByteString> errorResponses(Status status) {
+            return ClientRpcMethod.named(call.method)
                     .orElseThrow()
-                    .refusal(
+                    .errorResponse(
                             status,
                             call.request,
                             Instant.ofEpochMilli(leader.machine().millis()));
@@ -340,7 +340,9 @@ final class Connection {
                     boolean maybeStored = call.outcomeUnknown && call.method.equals("SendMessage");
                     call.answer.heard(
                             maybeStored
-                                    ? responses.stream().map(UnknownOutcome::of).toList()
+                                    ? responses.stream()
+                                            .map(RetriedSendResponseRewriter::of)
+                                            .toList()
                                     : responses);
                 }
                 case DROPPED -> call.answer.dropped(responses);

@@ -1,7 +1,7 @@
 package io.argosy.broker.simulation.leading;
 
-import io.argosy.raft.Entry;
 import io.argosy.raft.EntryType;
+import io.argosy.raft.LogEntry;
 import io.argosy.raft.ReplicaId;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -25,7 +25,7 @@ final class GroupLog {
     private final VirtualTime time;
     private final SplittableRandom random;
     private final List<Machine> machines = new ArrayList<>();
-    private final List<Entry> entries = new ArrayList<>();
+    private final List<LogEntry> entries = new ArrayList<>();
     /** Bytes of all entries up to the one at this place. */
     private final List<Long> bytes = new ArrayList<>();
 
@@ -126,7 +126,7 @@ final class GroupLog {
         term++;
         leader = Optional.of(next);
         next.leads(term);
-        append(EntryType.NOOP, term, ByteBuffer.allocate(0), Entry.crcOf(ByteBuffer.allocate(0)));
+        append(EntryType.NOOP, term, ByteBuffer.allocate(0), LogEntry.crcOf(ByteBuffer.allocate(0)));
         next.learns(lastIndex());
     }
 
@@ -164,7 +164,7 @@ final class GroupLog {
     }
 
     private long append(EntryType type, long ofTerm, ByteBuffer payload, int crc) {
-        Entry entry = Entry.of(entries.size() + 1, ofTerm, type, payload, crc);
+        LogEntry entry = LogEntry.of(entries.size() + 1, ofTerm, type, payload, crc);
         entries.add(entry);
         bytes.add(bytesTo(entries.size() - 1) + entry.frameBytes());
         return entry.index();
@@ -190,13 +190,13 @@ final class GroupLog {
     /** Of all entries: a change of the code that leaves it as it was changes no decision of this run. */
     long checksum() {
         long sum = 0;
-        for (Entry entry : entries) {
+        for (LogEntry entry : entries) {
             sum = 31 * (31 * sum + entry.term()) + entry.payloadCrc();
         }
         return sum;
     }
 
-    Entry entry(long index) {
+    LogEntry entry(long index) {
         return entries.get((int) index - 1);
     }
 

@@ -4,10 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
 import io.argosy.broker.BatchWrites;
-import io.argosy.broker.leader.Leading;
-import io.argosy.broker.leader.core.Proposals.Outcome;
+import io.argosy.broker.leader.LeaderLayer;
+import io.argosy.broker.leader.core.CommandProposer.Outcome;
 import io.argosy.broker.protocol.rocketmq.ErrorStatuses;
-import io.argosy.broker.protocol.rocketmq.LeaderCall;
+import io.argosy.broker.protocol.rocketmq.LeaderRpcHandler;
 import io.argosy.broker.simulation.judge.Sent;
 import io.argosy.proto.v1.ProduceOutcome;
 import io.argosy.proto.v1.ProduceRequest;
@@ -51,8 +51,8 @@ final class InBatch {
         long producer = Long.parseLong(messages.get(0).id().substring(2, 18), 16);
         return ProduceRequest.newBuilder()
                 .setTopic(messages.get(0).topic())
-                .addBatches(
-                        ByteString.copyFrom(builder.seal(new CompactBatchBuilder.Labels(queueId, producer, 1, 0, 0, 0))
+                .addBatches(ByteString.copyFrom(
+                        builder.seal(new CompactBatchBuilder.HeaderFields(queueId, producer, 1, 0, 0, 0))
                                 .toByteBuffer()))
                 .build();
     }
@@ -61,8 +61,8 @@ final class InBatch {
         return sent.half() ? CompactBatch.HALF : world.timeOfDayMillis(sent.dueMillis());
     }
 
-    static LeaderCall at(Leading leading) {
-        return LeaderCall.reading(ProduceRequest.parser(), (context, request, sink) -> {
+    static LeaderRpcHandler at(LeaderLayer leading) {
+        return LeaderRpcHandler.reading(ProduceRequest.parser(), (context, request, sink) -> {
             byte[] batch = request.getBatches(0).toByteArray();
             BatchWrites.publish(leading.batchPublisher(), context, request.getTopic(), batch, outcome -> {
                 ProduceOutcome.Builder answer = ProduceOutcome.newBuilder();
@@ -70,9 +70,9 @@ final class InBatch {
                     answer.setCode(Code.OK_VALUE)
                             .setBaseOffset(stored.result())
                             .setTopicId(CompactBatch.stampedTopicId(batch, 0));
-                } else if (outcome.refusal().isPresent()) {
+                } else if (outcome.error().isPresent()) {
                     answer.setCode(
-                            ErrorStatuses.code(outcome.refusal().get().code()).getNumber());
+                            ErrorStatuses.code(outcome.error().get().code()).getNumber());
                 } else {
                     outcome.end(sink);
                     return;

@@ -5,10 +5,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.google.protobuf.ByteString;
 import io.argosy.broker.BatchWrites;
 import io.argosy.broker.api.BatchPublisher;
-import io.argosy.broker.leader.Leading;
-import io.argosy.broker.leader.core.Proposals.Outcome;
+import io.argosy.broker.leader.LeaderLayer;
+import io.argosy.broker.leader.core.CommandProposer.Outcome;
 import io.argosy.broker.protocol.rocketmq.ErrorStatuses;
-import io.argosy.broker.protocol.rocketmq.LeaderCall;
+import io.argosy.broker.protocol.rocketmq.LeaderRpcHandler;
 import io.argosy.broker.protocol.rocketmq.ResponseSink;
 import io.argosy.broker.simulation.judge.Sent;
 import io.argosy.proto.v1.ProduceOutcome;
@@ -16,7 +16,7 @@ import io.argosy.proto.v1.ProduceRequest;
 import io.argosy.proto.v1.ProduceResponse;
 import io.argosy.proto.v2.Code;
 import io.argosy.wire.batch.CompactBatchBuilder;
-import io.argosy.wire.bulk.BatchIn;
+import io.argosy.wire.bulk.InboundProduceRequest;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
@@ -55,16 +55,16 @@ final class InManyBatches {
                     List.of(),
                     Map.of());
             long producer = Long.parseLong(sent.id().substring(2, 18), 16);
-            var labels = new CompactBatchBuilder.Labels(queues.applyAsInt(sent), producer, 1, 0, 0, 0);
+            var labels = new CompactBatchBuilder.HeaderFields(queues.applyAsInt(sent), producer, 1, 0, 0, 0);
             request.addBatches(ByteString.copyFrom(builder.seal(labels).toByteBuffer()));
         }
         return request.build();
     }
 
     /** The correlation counts the attempts. In every second attempt, each batch gets a log entry of its own. */
-    static LeaderCall at(Leading leading) {
-        return LeaderCall.reading(ProduceRequest.parser(), (context, request, sink) -> {
-            int claimedCount = request.getCorrelation() % 2 == 0 ? 1 : BatchIn.BATCHES_MAX;
+    static LeaderRpcHandler at(LeaderLayer leading) {
+        return LeaderRpcHandler.reading(ProduceRequest.parser(), (context, request, sink) -> {
+            int claimedCount = request.getCorrelation() % 2 == 0 ? 1 : InboundProduceRequest.BATCHES_MAX;
             BatchPublisher.Writer publishing =
                     leading.batchPublisher().begin(context, request.getTopic(), claimedCount);
             Map<Integer, Outcome<Long>> outcomes = new TreeMap<>();
@@ -88,10 +88,10 @@ final class InManyBatches {
             if (outcome instanceof Outcome.Done<Long> stored) {
                 response.addOutcomes(
                         ProduceOutcome.newBuilder().setCode(Code.OK_VALUE).setBaseOffset(stored.result()));
-            } else if (outcome.refusal().isPresent()) {
+            } else if (outcome.error().isPresent()) {
                 response.addOutcomes(ProduceOutcome.newBuilder()
-                        .setCode(ErrorStatuses.code(outcome.refusal().get().code())
-                                .getNumber()));
+                        .setCode(
+                                ErrorStatuses.code(outcome.error().get().code()).getNumber()));
             } else {
                 outcome.end(sink);
                 return;

@@ -1,34 +1,34 @@
 package io.argosy.broker.simulation.leading;
 
-import io.argosy.broker.leader.Leading;
-import io.argosy.broker.leader.Loops;
-import io.argosy.broker.leader.core.Access;
+import io.argosy.broker.leader.LeaderExecutors;
+import io.argosy.broker.leader.LeaderLayer;
+import io.argosy.broker.leader.core.LeaderMemoryBudget;
 import io.argosy.broker.leader.core.Leadership;
-import io.argosy.broker.leader.core.Timers;
-import io.argosy.broker.leader.core.WorkingMemory;
+import io.argosy.broker.leader.core.MonotonicScheduler;
+import io.argosy.broker.leader.core.ResourceAuthorizer;
 import io.argosy.broker.leader.leases.EventLoop;
-import io.argosy.broker.leader.publish.OtherPlaces;
-import io.argosy.broker.leader.retention.LogRoom;
+import io.argosy.broker.leader.publish.RemoteTopicLocator;
+import io.argosy.broker.leader.retention.LogCapacity;
 import io.argosy.broker.leader.retention.RetentionConfig;
-import io.argosy.broker.leader.session.QuestionSource;
-import io.argosy.broker.leader.timer.Timer;
-import io.argosy.broker.leader.upgrade.LevelHold;
+import io.argosy.broker.leader.session.TransactionCheckSource;
+import io.argosy.broker.leader.timer.ScheduledTaskThread;
+import io.argosy.broker.leader.upgrade.FeatureLevelHold;
 import io.argosy.broker.log.MessageLog;
-import io.argosy.broker.protocol.rocketmq.ClientCall;
-import io.argosy.broker.protocol.rocketmq.ClientCalls;
-import io.argosy.broker.protocol.rocketmq.LeaderCall;
-import io.argosy.broker.protocol.rocketmq.ProducerCalls;
+import io.argosy.broker.protocol.rocketmq.LeaderMethod;
+import io.argosy.broker.protocol.rocketmq.LeaderMethodTable;
+import io.argosy.broker.protocol.rocketmq.LeaderRpcHandler;
+import io.argosy.broker.protocol.rocketmq.ProducerRpcMethods;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.store.InMemoryStateStore;
+import io.argosy.broker.state.topic.TopicCatalog.AutoCreate;
 import io.argosy.broker.state.topic.TopicDefaults;
 import io.argosy.broker.state.topic.TopicView;
-import io.argosy.broker.state.topic.Topics.AutoCreate;
 import io.argosy.proto.v1.ClientReport;
 import io.argosy.proto.v1.ProducerQuestion;
 import io.argosy.raft.GroupClock;
 import io.argosy.raft.ReplicaId;
 import io.argosy.server.listener.ByteBudget;
-import io.argosy.server.process.Lifecycle;
+import io.argosy.server.process.ComponentLifecycle;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -47,7 +47,7 @@ import java.util.concurrent.Executor;
 /**
  * The process of one broker from its start to its death: production's state machine and leading floor, on virtual time.
  */
-final class Life implements Loops, Timers {
+final class Life implements LeaderExecutors, MonotonicScheduler {
 
     private static final long REACTION_NANOS = 100_000;
     private static final long HOUSE_NANOS = 500 * VirtualTime.MILLI;
@@ -59,14 +59,14 @@ final class Life implements Loops, Timers {
     private final SplittableRandom random;
     private final ReplicaLog log;
     private final ReplicatedState state;
-    private final Lifecycle lifecycle = new Lifecycle();
-    private final Leading leading;
-    private final Map<String, ClientCall> calls;
+    private final ComponentLifecycle lifecycle = new ComponentLifecycle();
+    private final LeaderLayer leading;
+    private final Map<String, LeaderMethod> calls;
     private final GroupClock clock;
     private final long nanoOffset;
     private final Deque<Runnable> held = new ArrayDeque<>();
     private boolean alive = true;
-    private QuestionSource questions = (report, answer) -> answer.accept(List.of());
+    private TransactionCheckSource questions = (report, answer) -> answer.accept(List.of());
     /** Questions that producers got here since the last report. */
     private List<Long> asked = List.of();
 
@@ -81,36 +81,36 @@ final class Life implements Loops, Timers {
         this.state = ReplicatedState.of(store);
         this.clock = new GroupClock(machine, this::nanoTime);
         clock.remember(state.machine().entryTimeMillis());
-        this.leading = new Leading(
-                new Leading.Parts(
+        this.leading = new LeaderLayer(
+                new LeaderLayer.Dependencies(
                         "g1",
                         machine.id(),
                         log,
                         new MessageLog(log::log),
                         state,
-                        Access.OPEN,
+                        ResourceAuthorizer.OPEN,
                         new TopicDefaults(
                                 new AutoCreate(world.plan().topicsAppear(), 2),
                                 world.plan().retention()),
                         Duration.ofDays(7),
-                        RetentionConfig.of(LogRoom.fixed(world.plan().logBytesMax()), SEGMENT_BYTES),
+                        RetentionConfig.of(LogCapacity.fixed(world.plan().logBytesMax()), SEGMENT_BYTES),
                         this,
                         this,
                         new ByteBudget(64 << 20, Integer.MAX_VALUE),
-                        new WorkingMemory(64 << 20),
-                        OtherPlaces.NONE,
+                        new LeaderMemoryBudget(64 << 20),
+                        RemoteTopicLocator.NONE,
                         everything(),
                         clock,
                         clock::isCompared,
                         this::nanoTime),
                 lifecycle);
-        this.calls = ClientCalls.of(leading);
+        this.calls = LeaderMethodTable.of(leading);
         log.begin(state.machine(), firstIndex);
     }
 
-    private static LevelHold everything() {
+    private static FeatureLevelHold everything() {
         try {
-            return LevelHold.open(Path.of("/no/such/folder"));
+            return FeatureLevelHold.open(Path.of("/no/such/folder"));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -118,7 +118,7 @@ final class Life implements Loops, Timers {
 
     void begin() {
         state.queues().onAdvance((topicId, queueId, end) -> world.places().advanced(this, topicId, queueId, end));
-        leading.begin(source -> questions = source, ProducerCalls::statusCheck, lifecycle);
+        leading.begin(source -> questions = source, ProducerRpcMethods::statusCheck, lifecycle);
         leading.leadership().onChange(() -> run(0, () -> world.doors().leadershipChanged(this)));
         run(random.nextLong(HOUSE_NANOS), this::keepHouse);
         run(random.nextLong(REPORT_NANOS), this::report);
@@ -128,10 +128,10 @@ final class Life implements Loops, Timers {
 
     /** As replicas ask each other for their time. */
     private void compareClocks() {
-        clock.look();
+        clock.compare();
         for (Machine other : world.group().machines()) {
             if (other != machine && world.reach(machine, other.id()).isPresent() && !other.isPaused()) {
-                clock.answered(other.id(), other.millis(), nanoTime(), nanoTime());
+                clock.recordSample(other.id(), other.millis(), nanoTime(), nanoTime());
             }
         }
         run(world.rest(VirtualTime.SECOND), this::compareClocks);
@@ -162,7 +162,7 @@ final class Life implements Loops, Timers {
         return state;
     }
 
-    Leading leading() {
+    LeaderLayer leading() {
         return leading;
     }
 
@@ -170,7 +170,7 @@ final class Life implements Loops, Timers {
         return leading.leadership().view();
     }
 
-    LeaderCall call(String method) {
+    LeaderRpcHandler call(String method) {
         if (method.equals(InManyBatches.METHOD)) {
             return InManyBatches.at(leading);
         }
@@ -179,7 +179,7 @@ final class Life implements Loops, Timers {
         }
         return Optional.ofNullable(calls.get(method))
                 .orElseThrow(() -> new IllegalArgumentException(method))
-                .answers();
+                .handler();
     }
 
     private void keepHouse() {
@@ -189,7 +189,7 @@ final class Life implements Loops, Timers {
         if (random.nextInt(6) == 0 || leading.retention().isShortOfSpace()) {
             leading.retention().check();
         }
-        leading.look(peer -> CompletableFuture.completedFuture(world.levelKnownTo(peer)));
+        leading.runChecks(peer -> CompletableFuture.completedFuture(world.levelKnownTo(peer)));
         run(world.rest(HOUSE_NANOS), this::keepHouse);
     }
 
@@ -294,8 +294,8 @@ final class Life implements Loops, Timers {
     }
 
     @Override
-    public Timer timer(String name) {
-        return new Timer() {
+    public ScheduledTaskThread timer(String name) {
+        return new ScheduledTaskThread() {
             @Override
             public void execute(Runnable task) {
                 after(0, task);

@@ -1,13 +1,13 @@
 package io.argosy.broker.simulation.leading;
 
-import io.argosy.raft.Entry;
-import io.argosy.raft.Member;
+import io.argosy.raft.LogEntry;
 import io.argosy.raft.Membership;
 import io.argosy.raft.ProposeResult;
+import io.argosy.raft.RaftMember;
 import io.argosy.raft.RaftNode;
+import io.argosy.raft.RaftRole;
 import io.argosy.raft.RaftStatus;
 import io.argosy.raft.ReplicaId;
-import io.argosy.raft.Role;
 import io.argosy.raft.RoleChange;
 import io.argosy.raft.ScrubStatus;
 import io.argosy.raft.StateMachine;
@@ -31,7 +31,7 @@ final class ReplicaLog implements RaftNode {
             GROUP,
             IntStream.rangeClosed(1, World.REPLICAS)
                     .mapToObj(ReplicaId::new)
-                    .map(id -> new Member(id, storeOf(id)))
+                    .map(id -> new RaftMember(id, storeOf(id)))
                     .toList());
     private static final int RUN_ENTRIES_MAX = 32;
     private static final int CACHED_ENTRIES = 64;
@@ -50,14 +50,14 @@ final class ReplicaLog implements RaftNode {
     private final SplittableRandom random;
     private StateMachine stateMachine;
 
-    private Role role = Role.FOLLOWER;
+    private RaftRole role = RaftRole.FOLLOWER;
     private long term;
     private Optional<ReplicaId> leader = Optional.empty();
     private long commitIndex;
     private long appliedIndex;
     private long firstIndex;
     private boolean applying;
-    private boolean refusesWrites;
+    private boolean setRejectsWrites;
     private long silentSinceNanos = -1;
 
     private List<Proposal> uncommitted = new ArrayList<>();
@@ -94,7 +94,7 @@ final class ReplicaLog implements RaftNode {
     }
 
     boolean leads() {
-        return role == Role.LEADER;
+        return role == RaftRole.LEADER;
     }
 
     long term() {
@@ -110,7 +110,7 @@ final class ReplicaLog implements RaftNode {
     void leads(long newTerm) {
         failReads();
         term = newTerm;
-        role = Role.LEADER;
+        role = RaftRole.LEADER;
         leader = Optional.of(machine().id());
         silentSinceNanos = -1;
         // What is left of an earlier term of its own is in the log now.
@@ -130,7 +130,7 @@ final class ReplicaLog implements RaftNode {
         long now = life.nanoTime();
         if (silentSinceNanos < 0) {
             silentSinceNanos = now;
-        } else if (now - silentSinceNanos > QUORUM_NANOS && (role == Role.LEADER || leader.isPresent())) {
+        } else if (now - silentSinceNanos > QUORUM_NANOS && (role == RaftRole.LEADER || leader.isPresent())) {
             stepDown(term, Optional.empty());
         }
     }
@@ -138,7 +138,7 @@ final class ReplicaLog implements RaftNode {
     private void stepDown(long newTerm, Optional<ReplicaId> newLeader) {
         long oldTerm = term;
         term = newTerm;
-        role = Role.FOLLOWER;
+        role = RaftRole.FOLLOWER;
         leader = newLeader;
         List<Proposal> lost = uncommitted;
         uncommitted = new ArrayList<>();
@@ -195,13 +195,13 @@ final class ReplicaLog implements RaftNode {
         if (end <= appliedIndex) {
             return;
         }
-        List<Entry> run = new ArrayList<>();
+        List<LogEntry> run = new ArrayList<>();
         for (long index = appliedIndex + 1; index <= end; index++) {
             run.add(group.entry(index));
         }
         stateMachine.apply(run);
         appliedIndex = end;
-        for (Entry entry : run) {
+        for (LogEntry entry : run) {
             Proposal proposal = unapplied.remove(entry.index());
             if (proposal != null) {
                 proposal.listener.accept(new ProposeResult.Committed(entry.index(), entry.term()));
@@ -220,10 +220,10 @@ final class ReplicaLog implements RaftNode {
 
     @Override
     public void propose(ByteBuffer payload, int payloadCrc, Consumer<ProposeResult> listener) {
-        if (Entry.crcOf(payload) != payloadCrc) {
+        if (LogEntry.crcOf(payload) != payloadCrc) {
             throw new IllegalArgumentException("checksum does not fit the payload");
         }
-        if (role != Role.LEADER) {
+        if (role != RaftRole.LEADER) {
             listener.accept(new ProposeResult.NotLeader(leader));
         } else if (machine().isFull()) {
             listener.accept(new ProposeResult.Busy("the disk is full"));
@@ -239,7 +239,7 @@ final class ReplicaLog implements RaftNode {
             life.run(group.delay() + random.nextLong(3 * VirtualTime.MILLI), () -> {
                 commitDue = false;
                 group.commit(this);
-                if (!uncommitted.isEmpty() && role == Role.LEADER) {
+                if (!uncommitted.isEmpty() && role == RaftRole.LEADER) {
                     commitSoon();
                 }
             });
@@ -249,7 +249,7 @@ final class ReplicaLog implements RaftNode {
     @Override
     public CompletableFuture<Long> readIndex() {
         CompletableFuture<Long> answer = new CompletableFuture<>();
-        if (role != Role.LEADER) {
+        if (role != RaftRole.LEADER) {
             answer.completeExceptionally(new NotLeaderException("it does not lead"));
             return answer;
         }
@@ -300,7 +300,7 @@ final class ReplicaLog implements RaftNode {
                 List.of(),
                 List.of(),
                 false,
-                refusesWrites,
+                setRejectsWrites,
                 false,
                 Optional.empty(),
                 Optional.empty());
@@ -311,8 +311,8 @@ final class ReplicaLog implements RaftNode {
     }
 
     @Override
-    public void refusesWrites(boolean refuses) {
-        refusesWrites = refuses;
+    public void setRejectsWrites(boolean refuses) {
+        setRejectsWrites = refuses;
     }
 
     @Override
@@ -341,12 +341,12 @@ final class ReplicaLog implements RaftNode {
     public void scrub(long bytesPerSecond) {}
 
     @Override
-    public ScrubStatus scrubbed() {
+    public ScrubStatus scrubStatus() {
         return ScrubStatus.NONE;
     }
 
     @Override
-    public Operations operations() {
+    public AdminOperations operations() {
         throw new UnsupportedOperationException("a simulated group keeps its members");
     }
 
@@ -366,7 +366,7 @@ final class ReplicaLog implements RaftNode {
         }
 
         @Override
-        public long indexBehind(long bytes) {
+        public long indexAfterBytes(long bytes) {
             long index = firstIndex;
             while (index < appliedIndex && group.bytesTo(index) - group.bytesTo(firstIndex - 1) < bytes) {
                 index++;
@@ -375,15 +375,15 @@ final class ReplicaLog implements RaftNode {
         }
 
         @Override
-        public Optional<Entry> cached(long index) {
+        public Optional<LogEntry> cached(long index) {
             return index >= firstIndex && index <= commitIndex && index > commitIndex - cached
                     ? Optional.of(group.entry(index))
                     : Optional.empty();
         }
 
         @Override
-        public CompletableFuture<List<Entry>> read(long fromIndex, int bytesMax) {
-            CompletableFuture<List<Entry>> answer = new CompletableFuture<>();
+        public CompletableFuture<List<LogEntry>> read(long fromIndex, int bytesMax) {
+            CompletableFuture<List<LogEntry>> answer = new CompletableFuture<>();
             life.run(random.nextLong(5 * VirtualTime.MILLI), () -> {
                 try {
                     answer.complete(readBlocking(fromIndex, bytesMax));
@@ -395,11 +395,11 @@ final class ReplicaLog implements RaftNode {
         }
 
         @Override
-        public List<Entry> readBlocking(long fromIndex, int bytesMax) {
+        public List<LogEntry> readBlocking(long fromIndex, int bytesMax) {
             if (fromIndex < firstIndex) {
                 throw new TrimmedException("entry " + fromIndex + " is below " + firstIndex);
             }
-            List<Entry> read = new ArrayList<>();
+            List<LogEntry> read = new ArrayList<>();
             long bytes = 0;
             for (long i = fromIndex; i <= commitIndex && (read.isEmpty() || bytes < bytesMax); i++) {
                 read.add(group.entry(i));

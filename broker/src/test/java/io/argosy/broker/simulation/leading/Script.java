@@ -128,7 +128,7 @@ record Script(
      */
     static int firstLevel(long seed) {
         boolean mayBeOlder = Theme.of(seed) != Theme.MISTAKES && Theme.of(seed) != Theme.OUTAGE;
-        return mayBeOlder && seed % 7 == 0 ? Feature.WAITING_IN_LOG.level() - 1 : Feature.LEVEL_KNOWN;
+        return mayBeOlder && seed % 7 == 0 ? Feature.WAITING_IN_LOG.level() - 1 : Feature.LEVEL_SUPPORTED;
     }
 
     /** Returns whether the history starts at a feature level with acknowledgement timeouts and lease renewal. */
@@ -242,7 +242,7 @@ record Script(
                 String topic = topics.get(random.nextInt(topics.size())).name;
                 add(anyTime(), "L1 pulls from " + topic, (world, dice) -> world.pull("L1", topic, dice));
             }
-            if (firstLevel(seed) < Feature.LEVEL_KNOWN && random.nextInt(3) > 0) {
+            if (firstLevel(seed) < Feature.LEVEL_SUPPORTED && random.nextInt(3) > 0) {
                 add(anyTime(), "the feature level rises", (world, dice) -> world.raiseLevel());
             }
             steps.sort(Comparator.comparingLong(Step::atMillis).thenComparingInt(Step::number));

@@ -1,35 +1,35 @@
 package io.argosy.broker.simulation.leading;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.argosy.broker.leader.consume.Consuming.Move;
-import io.argosy.broker.leader.deadletter.DeadLetterCalls.RedriveOptions;
-import io.argosy.broker.leader.deadletter.DeadLetterCalls.Refusing;
+import io.argosy.broker.leader.consume.ConsumeService.ResetMode;
+import io.argosy.broker.leader.deadletter.DeadLetterOperations.RedriveGuard;
+import io.argosy.broker.leader.deadletter.DeadLetterOperations.RedriveOptions;
 import io.argosy.broker.simulation.judge.Broken;
 import io.argosy.broker.simulation.judge.Judge;
 import io.argosy.broker.simulation.judge.Sent;
 import io.argosy.broker.simulation.leading.Script.GroupPlan;
 import io.argosy.broker.simulation.leading.Script.TopicPlan;
 import io.argosy.broker.state.command.Command;
-import io.argosy.broker.state.command.ConfigureGroup;
+import io.argosy.broker.state.command.ConfigureConsumerGroup;
 import io.argosy.broker.state.command.ConfigureTopic;
+import io.argosy.broker.state.command.ConsumerGroupSettings;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
-import io.argosy.broker.state.command.GroupSettings;
-import io.argosy.broker.state.command.OldRetention;
-import io.argosy.broker.state.command.RaiseLevel;
+import io.argosy.broker.state.command.FullLogPolicy;
+import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.ResolveDeletion;
+import io.argosy.broker.state.command.RetentionGracePeriod;
 import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.state.command.TrimLog;
-import io.argosy.broker.state.command.Undo;
-import io.argosy.broker.state.command.WhenFull;
+import io.argosy.broker.state.command.UndoWindow;
 import io.argosy.broker.state.feature.Feature;
-import io.argosy.broker.state.filter.Filter;
+import io.argosy.broker.state.filter.MessageFilter;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.ProducerQuestion;
 import io.argosy.proto.v2.RecoverOrphanedTransactionCommand;
 import io.argosy.proto.v2.TelemetryCommand;
-import io.argosy.raft.Entry;
+import io.argosy.raft.LogEntry;
 import io.argosy.raft.ProposeResult;
 import io.argosy.raft.ReplicaId;
 import java.nio.ByteBuffer;
@@ -149,7 +149,7 @@ final class World {
 
     private void prepare() {
         // A consumer group's default acknowledgement timeout depends on the level at its creation.
-        while (leader().filter(life -> life.state().features().inForce() == Script.firstLevel(script.seed()))
+        while (leader().filter(life -> life.state().features().current() == Script.firstLevel(script.seed()))
                 .isEmpty()) {
             time.runUntil(time.nanos() + 10 * VirtualTime.MILLI);
         }
@@ -161,21 +161,21 @@ final class World {
             }
             open[0]++;
             operate(
-                    now -> new ConfigureGroup(
+                    now -> new ConfigureConsumerGroup(
                             now,
                             plan.name(),
-                            new GroupSettings(
+                            new ConsumerGroupSettings(
                                             Optional.of(plan.attempts()),
                                             Optional.of(List.of(Duration.ofSeconds(1))),
                                             Optional.of(
                                                     plan.latest()
-                                                            ? GroupSettings.Start.LATEST
-                                                            : GroupSettings.Start.EARLIEST),
+                                                            ? ConsumerGroupSettings.StartPosition.LATEST
+                                                            : ConsumerGroupSettings.StartPosition.EARLIEST),
                                             Optional.empty())
                                     .ackTimeout(plan.ackTimeout())
                                     .ifAllFail(
                                             plan.waits()
-                                                    ? Optional.of(GroupSettings.IfAllFail.WAIT)
+                                                    ? Optional.of(ConsumerGroupSettings.AllFailPolicy.WAIT)
                                                     : Optional.empty())),
                     index -> open[0]--);
         }
@@ -191,7 +191,7 @@ final class World {
                                 plan.name(),
                                 plan.queues(),
                                 script.retention(),
-                                WhenFull.DELETE_OLDEST,
+                                FullLogPolicy.DELETE_OLDEST,
                                 plan.inOrder() ? TopicType.FIFO : TopicType.NORMAL),
                         index -> open[0]--);
             }
@@ -497,7 +497,7 @@ final class World {
             return;
         }
         ByteBuffer payload = command.apply(timeOfDayMillis()).encode();
-        at.get().log().propose(payload, Entry.crcOf(payload), result -> {
+        at.get().log().propose(payload, LogEntry.crcOf(payload), result -> {
             if (result instanceof ProposeResult.Committed committed) {
                 done.accept(committed.index());
             } else {
@@ -508,7 +508,7 @@ final class World {
 
     void raiseLevel() {
         judge().note("an operator raises the feature level");
-        operate(now -> new RaiseLevel(now, Feature.LEVEL_KNOWN), index -> {});
+        operate(now -> new RaiseFeatureLevel(now, Feature.LEVEL_SUPPORTED), index -> {});
     }
 
     void addQueues(String topic) {
@@ -540,7 +540,7 @@ final class World {
             offsets.put(queueId, dice.nextLong(end + 1));
         }
         judge().seeks(groupName, topic);
-        at.get().leading().consuming().seek(groupName, view.get().topicId(), Move.SEEK, offsets, outcome -> {
+        at.get().leading().consuming().seek(groupName, view.get().topicId(), ResetMode.SEEK, offsets, outcome -> {
             if (outcome.isDone()) {
                 judge().sought(groupName, topic, offsets);
             }
@@ -552,14 +552,14 @@ final class World {
             judge().deletes(topic);
             deleted = true;
             operate(
-                    now -> new DeleteTopic(now, topic, now + Undo.DELETION.toMillis()),
+                    now -> new DeleteTopic(now, topic, now + UndoWindow.DELETION.toMillis()),
                     index -> time.after(dice.nextLong(15 * VirtualTime.SECOND), () -> undelete(view)));
         });
     }
 
     private void undelete(TopicView topic) {
         operate(
-                now -> ResolveDeletion.ofTopic(now, topic.topicId(), Undo.Step.BACK, 0, 0, topic.name()),
+                now -> ResolveDeletion.ofTopic(now, topic.topicId(), UndoWindow.Action.BACK, 0, 0, topic.name()),
                 index -> lookAtReturn(topic, index));
     }
 
@@ -582,7 +582,7 @@ final class World {
         judge().shortens(topic);
         TopicSettings second = new TopicSettings(Optional.empty(), Optional.of(Duration.ofSeconds(1)));
         operate(
-                now -> new ConfigureTopic(now, topic, second.keeping(OldRetention.forAnHour(now))),
+                now -> new ConfigureTopic(now, topic, second.withGrace(RetentionGracePeriod.forAnHour(now))),
                 index -> leader().ifPresent(life -> life.run(
                         0, () -> life.leading().retention().deleteWhatIsOld(Instant.ofEpochMilli(timeOfDayMillis())))));
     }
@@ -591,21 +591,26 @@ final class World {
         judge().sendsBack(groupName);
         leader().ifPresent(life -> life.leading()
                 .consuming()
-                .redrive(groupName, Filter.ALL, 100, new RedriveOptions(false, Refusing.NONE), outcome -> {}));
+                .redrive(
+                        groupName,
+                        MessageFilter.ALL,
+                        100,
+                        new RedriveOptions(false, RedriveGuard.NONE),
+                        outcome -> {}));
     }
 
     void pauseGroup(String groupName, long millis) {
         long until = timeOfDayMillis() + millis;
         judge().delaysConsumers(millis);
         operate(
-                now -> new ConfigureGroup(
+                now -> new ConfigureConsumerGroup(
                         now,
                         groupName,
-                        new GroupSettings(
+                        new ConsumerGroupSettings(
                                 Optional.empty(),
                                 Optional.empty(),
                                 Optional.empty(),
-                                Optional.of(new GroupSettings.Pause(until, "why not")))),
+                                Optional.of(new ConsumerGroupSettings.Pause(until, "why not")))),
                 index -> {
                     // What was on its way when it began may still arrive.
                     time.after(2 * VirtualTime.SECOND, () -> {

@@ -55,37 +55,38 @@ class CommandsTest {
 
     @Test
     void whatIsForgottenHasItsLayout() {
-        Forget forget = new Forget(1, List.of(2L, 3L));
+        ExpirePendingOutcomes forget = new ExpirePendingOutcomes(1, List.of(2L, 3L));
 
         assertThat(hex(forget.encode()))
                 .isEqualTo("0f01" + "0000000000000001" + "00000002" + "0000000000000002" + "0000000000000003");
-        assertThat(Forget.decode(forget.encode())).isEqualTo(forget);
+        assertThat(ExpirePendingOutcomes.decode(forget.encode())).isEqualTo(forget);
     }
 
     @Test
     void filtersOfAGroupHaveTheirLayout() {
-        KeepFilters keep = new KeepFilters(
-                1, "g", 7, List.of(new KeptFilter(false, "a", 258), new KeptFilter(true, "b = 'é'", 0)));
+        RetainFilters keep = new RetainFilters(
+                1, "g", 7, List.of(new RetainedFilter(false, "a", 258), new RetainedFilter(true, "b = 'é'", 0)));
 
         assertThat(hex(keep.encode()))
                 .isEqualTo("1001" + "0000000000000001" + "0001" + "67" + "00000007" + "0002" + "0000000000000102" + "00"
                         + "0001" + "61" + "0000000000000000" + "01" + "0008" + "62203d2027c3a927");
-        assertThat(KeepFilters.decode(keep.encode())).isEqualTo(keep);
+        assertThat(RetainFilters.decode(keep.encode())).isEqualTo(keep);
     }
 
     @Test
     void notesOfChangesHaveTheirLayout() {
-        NoteChange note = new NoteChange(1, 258, ByteBuffer.wrap(new byte[] {7, 8}));
+        RecordAuditEvent note = new RecordAuditEvent(1, 258, ByteBuffer.wrap(new byte[] {7, 8}));
 
         assertThat(hex(note.encode()))
                 .isEqualTo("1201" + "0000000000000001" + "0000000000000102" + "00000002" + "0708");
-        assertThat(NoteChange.decode(note.encode())).isEqualTo(note);
+        assertThat(RecordAuditEvent.decode(note.encode())).isEqualTo(note);
 
-        NoteChange inRoom = new NoteChange(1, NoteChange.NEW, "ab", 5, ByteBuffer.wrap(new byte[] {7, 8}));
+        RecordAuditEvent inRoom =
+                new RecordAuditEvent(1, RecordAuditEvent.NEW, "ab", 5, ByteBuffer.wrap(new byte[] {7, 8}));
         assertThat(hex(inRoom.encode()))
                 .isEqualTo("1202" + "0000000000000001" + "0000000000000000" + "0002" + "6162" + "00000005" + "00000002"
                         + "0708");
-        assertThat(NoteChange.decode(inRoom.encode())).isEqualTo(inRoom);
+        assertThat(RecordAuditEvent.decode(inRoom.encode())).isEqualTo(inRoom);
     }
 
     @Test
@@ -105,43 +106,46 @@ class CommandsTest {
 
     @Test
     void whatWaitsHasItsLayoutAndAHalfMessageNoTime() {
-        Hold hold = new Hold(1, List.of(new Until.Time(258), new Until.Commit()), batch());
+        StorePending hold =
+                new StorePending(1, List.of(new EnqueueCondition.Time(258), new EnqueueCondition.Commit()), batch());
 
         assertThat(hex(hold.encode()))
                 .isEqualTo("0901" + "0000000000000001" + "0002" + "0000000000000102" + "0000000000000000"
                         + hex(batch().encode()));
-        assertThat(Hold.decode(hold.encode()).untils()).isEqualTo(hold.untils());
-        Hold ofUser = new Hold(1, List.of(new Until.Commit(), new Until.Commit()), batch(), "ab");
+        assertThat(StorePending.decode(hold.encode()).conditions()).isEqualTo(hold.conditions());
+        StorePending ofUser = new StorePending(
+                1, List.of(new EnqueueCondition.Commit(), new EnqueueCondition.Commit()), batch(), "ab");
         assertThat(hex(ofUser.encode()))
                 .isEqualTo("0902" + "0000000000000001" + "0002" + "00".repeat(16) + "0002" + "6162"
                         + hex(batch().encode()));
-        assertThat(Hold.decode(ofUser.encode()).user()).isEqualTo("ab");
-        assertThatThrownBy(() -> new Until.Time(0)).isInstanceOf(IllegalArgumentException.class);
+        assertThat(StorePending.decode(ofUser.encode()).user()).isEqualTo("ab");
+        assertThatThrownBy(() -> new EnqueueCondition.Time(0)).isInstanceOf(IllegalArgumentException.class);
     }
 
     @Test
     void keepHasItsBytes() {
-        Keep keep = new Keep(1, List.of(new Keep.Message(0x30002, 7, ByteBuffer.wrap(new byte[] {9, 8}))));
+        CopyPendingToStore keep = new CopyPendingToStore(
+                1, List.of(new CopyPendingToStore.Message(0x30002, 7, ByteBuffer.wrap(new byte[] {9, 8}))));
         ByteBuffer bytes = ByteBuffer.wrap(HexFormat.of()
                 .parseHex("1601" + "0000000000000001" + "00000001" + "0000000000030002" + "00000007" + "000000020908"
                         + "00000000"));
 
         assertThat(keep.encode()).isEqualTo(bytes);
-        assertThat(Keep.decode(bytes)).isEqualTo(keep);
-        assertThatThrownBy(() -> Keep.decode(bytes.slice(0, bytes.limit() - 1)))
+        assertThat(CopyPendingToStore.decode(bytes)).isEqualTo(keep);
+        assertThatThrownBy(() -> CopyPendingToStore.decode(bytes.slice(0, bytes.limit() - 1)))
                 .isInstanceOf(IllegalArgumentException.class);
     }
 
-    private static Release release() {
-        return new Release(1, new Release.Settled("g", 2, 3, 4, 5), batch());
+    private static ConditionalEnqueue release() {
+        return new ConditionalEnqueue(1, new ConditionalEnqueue.LeasedMessage("g", 2, 3, 4, 5), batch());
     }
 
-    private static GroupSettings groupSettings() {
-        return new GroupSettings(
+    private static ConsumerGroupSettings groupSettings() {
+        return new ConsumerGroupSettings(
                 Optional.of(5),
                 Optional.of(List.of(Duration.ofSeconds(1), Duration.ofMinutes(1))),
-                Optional.of(GroupSettings.Start.LATEST),
-                Optional.of(new GroupSettings.Pause(258, "é")),
+                Optional.of(ConsumerGroupSettings.StartPosition.LATEST),
+                Optional.of(new ConsumerGroupSettings.Pause(258, "é")),
                 Optional.of(Duration.ofHours(1)));
     }
 
@@ -152,72 +156,78 @@ class CommandsTest {
         assertThat(hex(payload.duplicate()))
                 .startsWith("0a01" + "0000000000000001" + "0001" + "04" + "0000001b" + "0001" + "67" + "00000002"
                         + "00000003" + "0000000000000004" + "0000000000000005");
-        assertThat(Release.decode(payload).cause()).isEqualTo(release().cause());
-        assertThat(Release.targetGroupOf(payload)).isEmpty();
-        assertThat(Release.storedBy(payload)).isEqualTo(batch().encode());
-        assertThat(Release.storedBy(batch().encode())).isEqualTo(batch().encode());
+        assertThat(ConditionalEnqueue.decode(payload).cause())
+                .isEqualTo(release().cause());
+        assertThat(ConditionalEnqueue.targetGroupOf(payload)).isEmpty();
+        assertThat(ConditionalEnqueue.publishPayload(payload)).isEqualTo(batch().encode());
+        assertThat(ConditionalEnqueue.publishPayload(batch().encode())).isEqualTo(batch().encode());
     }
 
     @Test
     void messagesOfSeveralQueuesAreReadBackWithTheirPlaces() {
         int count = batch().count();
-        Release.Together cause = new Release.Together(
-                List.of(new Release.Place(7, 8, count)),
-                List.of(new Release.Settled("g", 2, 3, 4, 5), new Release.Settled("é", 6, 7, 8, 9)));
-        ByteBuffer payload = new Release(1, cause, batch()).encode();
+        ConditionalEnqueue.AtomicSend cause = new ConditionalEnqueue.AtomicSend(
+                List.of(new ConditionalEnqueue.QueueTarget(7, 8, count)),
+                List.of(
+                        new ConditionalEnqueue.LeasedMessage("g", 2, 3, 4, 5),
+                        new ConditionalEnqueue.LeasedMessage("é", 6, 7, 8, 9)));
+        ByteBuffer payload = new ConditionalEnqueue(1, cause, batch()).encode();
 
         assertThat(hex(payload.duplicate())).startsWith("0a01" + "0000000000000001" + "0001" + "05");
-        assertThat(Release.decode(payload).cause()).isEqualTo(cause);
+        assertThat(ConditionalEnqueue.decode(payload).cause()).isEqualTo(cause);
         assertThat(batch().part(1, count - 1).message(0)).isEqualTo(batch().message(1));
     }
 
     @Test
     void settingsOfAGroupAreReadBackAndChangeWhatTheySay() {
-        ConfigureGroup command = new ConfigureGroup(1, "g", groupSettings());
-        GroupSettings back = new GroupSettings(
+        ConfigureConsumerGroup command = new ConfigureConsumerGroup(1, "g", groupSettings());
+        ConsumerGroupSettings back = new ConsumerGroupSettings(
                 Optional.of(0),
                 Optional.of(List.of()),
                 Optional.empty(),
-                Optional.of(new GroupSettings.Pause(0, "")),
+                Optional.of(new ConsumerGroupSettings.Pause(0, "")),
                 Optional.of(Duration.ZERO));
 
-        assertThat(ConfigureGroup.decode(command.encode())).isEqualTo(command);
-        assertThat(GroupSettings.NONE.changedBy(groupSettings())).isEqualTo(groupSettings());
-        assertThat(groupSettings().changedBy(GroupSettings.NONE)).isEqualTo(groupSettings());
-        assertThat(groupSettings().changedBy(back))
-                .isEqualTo(new GroupSettings(
-                        Optional.empty(), Optional.empty(), Optional.of(GroupSettings.Start.LATEST), Optional.empty()));
+        assertThat(ConfigureConsumerGroup.decode(command.encode())).isEqualTo(command);
+        assertThat(ConsumerGroupSettings.NONE.mergedWith(groupSettings())).isEqualTo(groupSettings());
+        assertThat(groupSettings().mergedWith(ConsumerGroupSettings.NONE)).isEqualTo(groupSettings());
+        assertThat(groupSettings().mergedWith(back))
+                .isEqualTo(new ConsumerGroupSettings(
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.of(ConsumerGroupSettings.StartPosition.LATEST),
+                        Optional.empty()));
     }
 
     @Test
     void truncatedCommandsAreRefused() {
         CreateTopic plain = new CreateTopic(1, "ab", 8, Duration.ofHours(1));
-        CreateTopic strict = new CreateTopic(1, "ab", 8, Duration.ofHours(1), WhenFull.REFUSE, TopicType.NORMAL);
-        TopicSettings settings = new TopicSettings(Optional.of(WhenFull.REFUSE), Optional.of(Duration.ofHours(1)));
+        CreateTopic strict = new CreateTopic(1, "ab", 8, Duration.ofHours(1), FullLogPolicy.REFUSE, TopicType.NORMAL);
+        TopicSettings settings = new TopicSettings(Optional.of(FullLogPolicy.REFUSE), Optional.of(Duration.ofHours(1)));
         List<Function<ByteBuffer, Command>> decoders = List.of(
                 PublishBatch::of,
                 CreateTopic::decode,
                 CreateTopic::decode,
                 ConfigureTopic::decode,
-                RaiseLevel::decode,
+                RaiseFeatureLevel::decode,
                 DeleteTopic::decode,
-                Release::decode,
-                ConfigureGroup::decode,
+                ConditionalEnqueue::decode,
+                ConfigureConsumerGroup::decode,
                 TrimLog::decode,
-                NoteChange::decode,
-                NoteChange::decode);
+                RecordAuditEvent::decode,
+                RecordAuditEvent::decode);
         List<Command> commands = List.of(
                 batch(),
                 plain,
                 strict,
                 new ConfigureTopic(1, "ab", settings),
-                new RaiseLevel(1, 2),
+                new RaiseFeatureLevel(1, 2),
                 new DeleteTopic(1, "ab"),
                 release(),
-                new ConfigureGroup(1, "g", groupSettings()),
+                new ConfigureConsumerGroup(1, "g", groupSettings()),
                 new TrimLog(1, 9),
-                new NoteChange(1, NoteChange.NEW, ByteBuffer.wrap(new byte[3])),
-                new NoteChange(1, NoteChange.NEW, "room", 5, ByteBuffer.wrap(new byte[3])));
+                new RecordAuditEvent(1, RecordAuditEvent.NEW, ByteBuffer.wrap(new byte[3])),
+                new RecordAuditEvent(1, RecordAuditEvent.NEW, "room", 5, ByteBuffer.wrap(new byte[3])));
         for (int i = 0; i < commands.size(); i++) {
             ByteBuffer whole = commands.get(i).encode();
             Function<ByteBuffer, Command> decode = decoders.get(i);

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.argosy.broker.LeaderUnderTest;
 import io.argosy.broker.state.command.CreateTopic;
-import io.argosy.broker.state.command.RaiseLevel;
+import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.store.InMemoryStateStore;
-import io.argosy.broker.state.store.Layout;
+import io.argosy.broker.state.store.StateLayoutVersion;
 import io.argosy.broker.state.store.StateStore.Family;
 import java.time.Duration;
 import java.util.Arrays;
@@ -22,33 +22,34 @@ final class FeatureLevelTest {
     void nothingIsWrittenBeforeTheLevelRises() {
         leader.commit(new CreateTopic(1, "t", 1, Duration.ofHours(1)));
 
-        assertThat(leader.features.inForce()).isEqualTo(Feature.LEVEL_FIRST);
-        assertThat(leader.features.lacks(Feature.SETTINGS))
+        assertThat(leader.features.current()).isEqualTo(Feature.LEVEL_FIRST);
+        assertThat(leader.features.whyDisabled(Feature.SETTINGS))
                 .hasValueSatisfying(text -> assertThat(text).contains("argosy raft features --raise"));
-        assertThat(store.get(Family.META, Layout.key())).isEmpty();
+        assertThat(store.get(Family.META, StateLayoutVersion.key())).isEmpty();
     }
 
     @Test
     void theLevelNeverFalls() {
-        leader.commit(new RaiseLevel(1, 2));
-        leader.commit(new RaiseLevel(2, 1));
+        leader.commit(new RaiseFeatureLevel(1, 2));
+        leader.commit(new RaiseFeatureLevel(2, 1));
 
         assertThat(leader.features.isOn(Feature.SETTINGS)).isTrue();
-        assertThat(leader.features.lacks(Feature.SETTINGS)).isEmpty();
-        assertThat(store.get(Family.META, Layout.key())).hasValue(new byte[] {0, 0, 0, 2});
-        assertThat(new FeatureLevel(store).inForce()).isEqualTo(2);
+        assertThat(leader.features.whyDisabled(Feature.SETTINGS)).isEmpty();
+        assertThat(store.get(Family.META, StateLayoutVersion.key())).hasValue(new byte[] {0, 0, 0, 2});
+        assertThat(new FeatureLevel(store).current()).isEqualTo(2);
     }
 
     @Test
     void aLevelThatThisProgramDoesNotKnowStopsTheReplica() {
-        assertThatThrownBy(() -> leader.commit(new RaiseLevel(1, Feature.LEVEL_KNOWN + 1)))
-                .hasRootCauseMessage("the broker group is at feature level " + (Feature.LEVEL_KNOWN + 1)
-                        + ", but this version supports only level " + Feature.LEVEL_KNOWN + ": start a newer version");
+        assertThatThrownBy(() -> leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED + 1)))
+                .hasRootCauseMessage("the broker group is at feature level " + (Feature.LEVEL_SUPPORTED + 1)
+                        + ", but this version supports only level " + Feature.LEVEL_SUPPORTED
+                        + ": start a newer version");
     }
 
     @Test
     void theNewestFeatureMakesTheHighestLevel() {
         assertThat(Arrays.stream(Feature.values()).mapToInt(Feature::level).max())
-                .hasValue(Feature.LEVEL_KNOWN);
+                .hasValue(Feature.LEVEL_SUPPORTED);
     }
 }

@@ -69,7 +69,7 @@ class SqlOracleTest {
      * Whether the official server goes by the left side of one of its equations: a value there and none on the right,
      * or a truth and another constant.
      */
-    private static boolean isOneSided(SqlNode node, Properties message) throws ReflectiveOperationException {
+    private static boolean isOneSided(SqlNode node, FilterProperties message) throws ReflectiveOperationException {
         if (node instanceof SqlNode.Equal equal) {
             Object left = equal.left().evaluate(message);
             Object right = equal.right().evaluate(message);
@@ -95,7 +95,7 @@ class SqlOracleTest {
             String first = "(" + unary(1) + ")";
             String second = "(" + unary(1) + ")";
             Map<String, String> message = message();
-            Properties properties = name -> Optional.ofNullable(message.get(name));
+            FilterProperties properties = name -> Optional.ofNullable(message.get(name));
 
             Optional<Object> value = parsed(first + word + second).map(node -> node.evaluate(properties));
 
@@ -142,7 +142,7 @@ class SqlOracleTest {
     }
 
     private static boolean holds(SqlNode condition, Map<String, String> message) {
-        return Filter.holds(condition, name -> Optional.ofNullable(message.get(name)));
+        return MessageFilter.holds(condition, name -> Optional.ofNullable(message.get(name)));
     }
 
     private static Optional<SqlNode> parsed(String condition) {

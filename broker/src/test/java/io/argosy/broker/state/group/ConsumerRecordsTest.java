@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.argosy.broker.state.command.RecordConsumers;
 import io.argosy.broker.state.command.RecordConsumers.Change;
 import io.argosy.broker.state.store.StateStore;
-import io.argosy.raft.Entry;
 import io.argosy.raft.EntryType;
+import io.argosy.raft.LogEntry;
 import java.util.List;
 import java.util.UUID;
 import java.util.stream.IntStream;
@@ -24,7 +24,7 @@ class ConsumerRecordsTest {
     }
 
     private void apply(List<Change> changes) {
-        Entry entry = Entry.of(++index, 1, EntryType.COMMAND, new RecordConsumers(1, changes).encode());
+        LogEntry entry = LogEntry.of(++index, 1, EntryType.COMMAND, new RecordConsumers(1, changes).encode());
         records.sequence(entry, entry.payload(), 1);
         try (StateStore.Batch batch = store.newBatch()) {
             records.index(batch);

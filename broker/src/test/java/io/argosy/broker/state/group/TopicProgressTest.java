@@ -2,7 +2,7 @@ package io.argosy.broker.state.group;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.broker.state.group.GroupViews.QueueView;
+import io.argosy.broker.state.group.ConsumerGroupViews.QueueView;
 import java.util.List;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;

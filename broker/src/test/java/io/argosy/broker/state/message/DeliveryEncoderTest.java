@@ -35,7 +35,7 @@ class DeliveryEncoderTest {
         Random random = new Random(seed);
         for (int i = 0; i < 3000; i++) {
             Message stored = MessageScanFuzzTest.randomMessage(random);
-            DeliveryFacts facts = new DeliveryFacts(
+            DeliveryMetadata facts = new DeliveryMetadata(
                     random.nextBoolean()
                             ? ""
                             : random.nextBoolean() ? stored.getTopic().getName() : "as-read",
@@ -56,7 +56,7 @@ class DeliveryEncoderTest {
     @Test
     void responseHoldsTheMessageForReceiveAndForPull() throws InvalidProtocolBufferException {
         Message stored = MessageScanFuzzTest.randomMessage(new Random(9));
-        DeliveryFacts facts = DeliveryFacts.pulled("", 3, 77, 1_700_000_000_123L);
+        DeliveryMetadata facts = DeliveryMetadata.pulled("", 3, 77, 1_700_000_000_123L);
         ByteString message = encoder.message(stored.toByteString().asReadOnlyByteBuffer(), facts);
 
         ByteString response = encoder.response(stored.toByteString().asReadOnlyByteBuffer(), facts);
@@ -69,7 +69,7 @@ class DeliveryEncoderTest {
     void aMessageWithoutSystemPropertiesGetsThem() throws Exception {
         Message stored =
                 Message.newBuilder().setBody(ByteString.copyFromUtf8("x")).build();
-        DeliveryFacts facts = DeliveryFacts.pulled("", 0, 0, 5);
+        DeliveryMetadata facts = DeliveryMetadata.pulled("", 0, 0, 5);
 
         ByteString delivered = encoder.message(stored.toByteString().asReadOnlyByteBuffer(), facts);
 
@@ -86,7 +86,7 @@ class DeliveryEncoderTest {
         return count;
     }
 
-    private static Message expected(Message stored, DeliveryFacts facts) throws NoSuchAlgorithmException {
+    private static Message expected(Message stored, DeliveryMetadata facts) throws NoSuchAlgorithmException {
         SystemProperties.Builder system = stored.getSystemProperties().toBuilder();
         Timestamp time = Timestamp.newBuilder()
                 .setSeconds(facts.storeTimestampMillis() / 1000)

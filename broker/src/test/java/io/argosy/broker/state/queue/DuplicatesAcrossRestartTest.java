@@ -10,7 +10,7 @@ import io.argosy.proto.v2.Resource;
 import io.argosy.proto.v2.SendMessageRequest;
 import io.argosy.proto.v2.SendResultEntry;
 import io.argosy.proto.v2.SystemProperties;
-import io.argosy.raft.Entry;
+import io.argosy.raft.LogEntry;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -44,7 +44,7 @@ class DuplicatesAcrossRestartTest {
     @Test
     @Tag("R55")
     void idsFlushedAndIdsReplayedAreStillKnown() {
-        List<Entry> log;
+        List<LogEntry> log;
         try (RocksStateStore store = open()) {
             LeaderUnderTest leader = new LeaderUnderTest(store);
             for (int id = 0; id < 60; id++) {
@@ -68,7 +68,7 @@ class DuplicatesAcrossRestartTest {
 
     @Test
     void idsOutsideTheWindowAreNotLoaded() {
-        List<Entry> log;
+        List<LogEntry> log;
         try (RocksStateStore store = open()) {
             LeaderUnderTest leader = new LeaderUnderTest(store);
             for (int id = 0; id < 300; id++) {
@@ -97,7 +97,7 @@ class DuplicatesAcrossRestartTest {
                 .addMessages(request(3).getMessages(0))
                 .addMessages(request(6).getMessages(0))
                 .build();
-        List<Entry> log;
+        List<LogEntry> log;
         try (RocksStateStore store = open()) {
             LeaderUnderTest leader = new LeaderUnderTest(store);
             assertThat(leader.send(three).getEntriesList())

@@ -14,7 +14,7 @@ import io.argosy.broker.state.command.TrimLog;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.store.StateStore.Family;
-import io.argosy.raft.Entry;
+import io.argosy.raft.LogEntry;
 import io.argosy.raft.RaftNode.LogReader;
 import io.argosy.raft.RaftNode.TrimmedException;
 import java.lang.ref.WeakReference;
@@ -160,13 +160,13 @@ class QueueIndexTest {
                     if (!method.getName().equals("read")) {
                         return method.invoke(log, arguments);
                     }
-                    Entry entry = log.readBlocking((long) arguments[0], 1).get(0);
+                    LogEntry entry = log.readBlocking((long) arguments[0], 1).get(0);
                     ByteBuffer buffer = ByteBuffer.allocate(64 << 10);
                     buffers.add(new WeakReference<>(buffer.array()));
                     entry.encodeHeader(buffer);
-                    Entry.Decoded decoded =
-                            Entry.decode(buffer.put(entry.payload()).flip());
-                    return CompletableFuture.completedFuture(List.of(((Entry.Decoded.Whole) decoded).entry()));
+                    LogEntry.DecodeResult decoded =
+                            LogEntry.decode(buffer.put(entry.payload()).flip());
+                    return CompletableFuture.completedFuture(List.of(((LogEntry.DecodeResult.Whole) decoded).entry()));
                 });
     }
 

@@ -12,7 +12,7 @@ import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.PublishBatch.ClientHash;
 import io.argosy.broker.state.command.TrimLog;
 import io.argosy.broker.state.feature.FeatureLevel;
-import io.argosy.broker.state.pending.WaitingMessages;
+import io.argosy.broker.state.pending.PendingMessageTable;
 import io.argosy.broker.state.queue.PublishApplier;
 import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.queue.StoredMessage;
@@ -21,8 +21,8 @@ import io.argosy.broker.state.topic.TopicTable;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.SystemProperties;
-import io.argosy.raft.Entry;
 import io.argosy.raft.EntryType;
+import io.argosy.raft.LogEntry;
 import io.argosy.raft.StateMachine;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -54,7 +54,7 @@ class BrokerStateMachineTest {
                     store,
                     topics,
                     queues,
-                    new WaitingMessages(store, new FeatureLevel(store)),
+                    new PendingMessageTable(store, new FeatureLevel(store)),
                     new FeatureLevel(store));
             return new Replica(
                     store, topics, queues, new BrokerStateMachine(store, List.of(topics, queues, published)));
@@ -64,7 +64,7 @@ class BrokerStateMachineTest {
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3})
     void storesHoldTheSameAfterTheSameRuns(long seed, @TempDir Path folder) {
-        List<Entry> log = randomLog(new Random(seed), 1500);
+        List<LogEntry> log = randomLog(new Random(seed), 1500);
         try (RocksStateStore rocks = RocksStateStore.open(folder.resolve("state"), 16 << 20);
                 InMemoryStateStore memory = new InMemoryStateStore()) {
             Replica onRocks = Replica.on(rocks);
@@ -88,26 +88,26 @@ class BrokerStateMachineTest {
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4})
     void aReplicaWhoseDiskIsFullNowAndThenEndsLikeOneThatHasRoom(long seed) {
-        List<Entry> log = randomLog(new Random(seed), 500);
+        List<LogEntry> log = randomLog(new Random(seed), 500);
         Replica steady = Replica.on(new InMemoryStateStore());
         steady.machine.apply(log);
         Random random = new Random(seed + 100);
         InMemoryStateStore store = new InMemoryStateStore();
         Replica cramped = Replica.on(store);
         for (int from = 0; from < log.size(); ) {
-            List<Entry> run = log.subList(from, Math.min(log.size(), from + 1 + random.nextInt(20)));
+            List<LogEntry> run = log.subList(from, Math.min(log.size(), from + 1 + random.nextInt(20)));
             store.full(random.nextInt(3) == 0);
             for (boolean applied = false; !applied; ) {
                 try {
                     cramped.machine.apply(run);
                     applied = true;
-                } catch (StateMachine.NoRoomException e) {
+                } catch (StateMachine.NoSpaceException e) {
                     cramped.machine.flush();
-                    assertThat(cramped.machine.hasRoom()).isFalse();
+                    assertThat(cramped.machine.hasSpace()).isFalse();
                     store.full(random.nextBoolean());
                 }
             }
-            assertThat(cramped.machine.hasRoom()).isTrue();
+            assertThat(cramped.machine.hasSpace()).isTrue();
             from += run.size();
         }
 
@@ -120,7 +120,7 @@ class BrokerStateMachineTest {
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
     @Tag("R56")
     void aReplicaThatIsKilledAgainAndAgainEndsLikeOneThatIsNot(long seed) {
-        List<Entry> log = randomLog(new Random(seed), 2000);
+        List<LogEntry> log = randomLog(new Random(seed), 2000);
         Replica steady = Replica.on(new InMemoryStateStore());
         steady.machine.apply(log);
         Random random = new Random(seed + 100);
@@ -150,7 +150,7 @@ class BrokerStateMachineTest {
     @ValueSource(booleans = {true, false})
     void aReplicaThatIsBroughtUpBySnapshotEndsLikeOneThatAppliedEverything(boolean rocks, @TempDir Path folder)
             throws IOException {
-        List<Entry> log = randomLog(new Random(5), 1500);
+        List<LogEntry> log = randomLog(new Random(5), 1500);
         try (StateStore first = rocks ? RocksStateStore.open(folder.resolve("1/state"), 16 << 20) : memory();
                 StateStore second = rocks ? RocksStateStore.open(folder.resolve("2/state"), 16 << 20) : memory()) {
             Replica steady = Replica.on(first);
@@ -178,7 +178,7 @@ class BrokerStateMachineTest {
     @Test
     @Tag("R40")
     void aReplicaKilledOnRocksDbEndsLikeOneThatIsNot(@TempDir Path folder) {
-        List<Entry> log = randomLog(new Random(77), 1200);
+        List<LogEntry> log = randomLog(new Random(77), 1200);
         Replica steady = Replica.on(new InMemoryStateStore());
         steady.machine.apply(log);
         Random random = new Random(78);
@@ -227,7 +227,7 @@ class BrokerStateMachineTest {
         ByteBuffer unknownVersion =
                 ByteBuffer.allocate(40).put(0, Command.Kind.PUBLISH.code()).put(1, (byte) 2);
         for (ByteBuffer payload : List.of(unknownKind, noApplier, unknownVersion, ByteBuffer.allocate(3))) {
-            assertThatThrownBy(() -> leader.machine.apply(List.of(Entry.of(1, 1, EntryType.COMMAND, payload))))
+            assertThatThrownBy(() -> leader.machine.apply(List.of(LogEntry.of(1, 1, EntryType.COMMAND, payload))))
                     .isInstanceOf(IllegalStateException.class);
         }
         assertThat(leader.store.appliedIndex()).isZero();
@@ -237,7 +237,8 @@ class BrokerStateMachineTest {
     void aGapInTheLogStopsTheReplica() {
         LeaderUnderTest leader = new LeaderUnderTest(new InMemoryStateStore());
 
-        assertThatThrownBy(() -> leader.machine.apply(List.of(Entry.of(2, 1, EntryType.NOOP, ByteBuffer.allocate(0)))))
+        assertThatThrownBy(
+                        () -> leader.machine.apply(List.of(LogEntry.of(2, 1, EntryType.NOOP, ByteBuffer.allocate(0)))))
                 .isInstanceOf(IllegalStateException.class);
     }
 
@@ -281,14 +282,14 @@ class BrokerStateMachineTest {
     }
 
     /** Publishes with repeated ids, topics that come and go, trims, and clocks that jump. */
-    private static List<Entry> randomLog(Random random, int entries) {
-        List<Entry> log = new ArrayList<>();
+    private static List<LogEntry> randomLog(Random random, int entries) {
+        List<LogEntry> log = new ArrayList<>();
         long now = 1_000_000;
         for (int i = 1; i <= entries; i++) {
             now += random.nextInt(200) == 0 ? random.nextInt(70_000) : random.nextInt(300) - 50;
             int dice = random.nextInt(100);
             if (dice < 3) {
-                log.add(Entry.of(i, 1 + i / 500, EntryType.NOOP, ByteBuffer.allocate(0)));
+                log.add(LogEntry.of(i, 1 + i / 500, EntryType.NOOP, ByteBuffer.allocate(0)));
                 continue;
             }
             Command command;
@@ -310,7 +311,7 @@ class BrokerStateMachineTest {
                 ClientHash client = random.nextInt(10) == 0 ? ClientHash.NONE : ClientHash.of("c" + random.nextInt(2));
                 command = batch(1 + random.nextInt(10), random.nextInt(5), now, client, ids);
             }
-            log.add(Entry.of(i, 1 + i / 500, EntryType.COMMAND, command.encode()));
+            log.add(LogEntry.of(i, 1 + i / 500, EntryType.COMMAND, command.encode()));
         }
         return log;
     }

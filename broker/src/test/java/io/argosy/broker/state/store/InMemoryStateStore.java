@@ -1,6 +1,6 @@
 package io.argosy.broker.state.store;
 
-import io.argosy.raft.StateMachine.NoRoomException;
+import io.argosy.raft.StateMachine.NoSpaceException;
 import io.argosy.raft.storage.Disk;
 import io.argosy.raft.storage.FileSystemDisk;
 import java.io.IOException;
@@ -131,7 +131,7 @@ public final class InMemoryStateStore implements StateStore {
 
     private void requireRoom() {
         if (full) {
-            throw new NoRoomException("no room in memory");
+            throw new NoSpaceException("no room in memory");
         }
     }
 
@@ -237,7 +237,7 @@ public final class InMemoryStateStore implements StateStore {
     }
 
     private Disk.DiskFile create(Path folder) throws IOException {
-        disk.createFolders(folder);
+        disk.createDirectories(folder);
         return disk.open(folder.resolve(SNAPSHOT_FILE), true);
     }
 

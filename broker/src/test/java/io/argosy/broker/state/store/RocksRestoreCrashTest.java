@@ -49,7 +49,7 @@ class RocksRestoreCrashTest {
     }
 
     /** Ends like a process that dies: what is done stays, what comes later does not happen. */
-    private static final class Death implements StateFolder.Steps {
+    private static final class Death implements StateDirectory.StepListener {
         private final int at;
         private int steps;
 
@@ -80,7 +80,7 @@ class RocksRestoreCrashTest {
                 write(store, "old", 7);
             }
             Death death = new Death(at);
-            try (RocksStateStore dying = RocksStateStore.open(new StateFolder(folder, death), MEMORY_BYTES)) {
+            try (RocksStateStore dying = RocksStateStore.open(new StateDirectory(folder, death), MEMORY_BYTES)) {
                 dying.restore(snapshot);
                 finished = true;
             } catch (IOException e) {
@@ -89,7 +89,7 @@ class RocksRestoreCrashTest {
 
             // The start may die as well.
             Death early = new Death(1 + at % 3);
-            try (RocksStateStore again = RocksStateStore.open(new StateFolder(folder, early), MEMORY_BYTES)) {
+            try (RocksStateStore again = RocksStateStore.open(new StateDirectory(folder, early), MEMORY_BYTES)) {
                 again.restore(snapshot);
             } catch (IOException | StateStoreException e) {
                 outcomes.add("again: " + e.getMessage());
@@ -157,7 +157,7 @@ class RocksRestoreCrashTest {
         int refused = 0;
         int run = 0;
         for (Path file : files(whole)) {
-            String name = StateFolder.name(file);
+            String name = StateDirectory.name(file);
             if (name.startsWith("LOG")
                     || name.equals("LOCK")
                     || name.equals("IDENTITY")
@@ -169,7 +169,7 @@ class RocksRestoreCrashTest {
                 Path hurt = temp.resolve("hurt" + run++).resolve("state");
                 Files.createDirectories(hurt);
                 for (Path each : files(whole)) {
-                    Files.copy(each, hurt.resolve(StateFolder.name(each)));
+                    Files.copy(each, hurt.resolve(StateDirectory.name(each)));
                 }
                 try (RandomAccessFile open =
                         new RandomAccessFile(hurt.resolve(name).toFile(), "rw")) {

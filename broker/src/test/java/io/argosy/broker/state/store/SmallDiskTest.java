@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.argosy.broker.state.store.StateStore.Family;
-import io.argosy.raft.StateMachine.NoRoomException;
+import io.argosy.raft.StateMachine.NoSpaceException;
 import io.argosy.raft.storage.DiskFullException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -71,8 +71,8 @@ class SmallDiskTest {
             write(store, 2);
             Path filler = fill(disk);
 
-            assertThatThrownBy(store::flush).isInstanceOf(NoRoomException.class);
-            assertThatThrownBy(() -> write(store, 3)).isInstanceOf(NoRoomException.class);
+            assertThatThrownBy(store::flush).isInstanceOf(NoSpaceException.class);
+            assertThatThrownBy(() -> write(store, 3)).isInstanceOf(NoSpaceException.class);
             assertThatThrownBy(() -> store.snapshot(disk.resolve("copy"))).isInstanceOf(DiskFullException.class);
             assertThat(store.get(Family.TOPICS, key(2))).isPresent();
             assertThat(store.appliedIndex()).isEqualTo(2);

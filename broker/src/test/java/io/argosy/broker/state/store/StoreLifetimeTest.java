@@ -228,8 +228,8 @@ final class StoreLifetimeTest {
         await().atMost(PATIENCE).until(() -> thread.getState() == Thread.State.WAITING);
     }
 
-    private RocksStateStore open(String value, StateFolder.Steps steps) {
-        RocksStateStore store = RocksStateStore.open(new StateFolder(folder.resolve(value), steps), MEMORY_BYTES);
+    private RocksStateStore open(String value, StateDirectory.StepListener steps) {
+        RocksStateStore store = RocksStateStore.open(new StateDirectory(folder.resolve(value), steps), MEMORY_BYTES);
         write(store, value);
         store.flush();
         return store;

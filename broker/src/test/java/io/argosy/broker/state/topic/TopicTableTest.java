@@ -4,19 +4,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.state.command.BrokerGroupStage;
 import io.argosy.broker.state.command.ConfigureBrokerGroup;
 import io.argosy.broker.state.command.ConfigureTopic;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
-import io.argosy.broker.state.command.Stage;
+import io.argosy.broker.state.command.FullLogPolicy;
 import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.command.TopicType;
-import io.argosy.broker.state.command.WhenFull;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.broker.state.store.StateStore.Family;
-import io.argosy.broker.state.topic.Topics.Change;
-import io.argosy.raft.Entry;
+import io.argosy.broker.state.topic.TopicCatalog.Change;
 import io.argosy.raft.EntryType;
+import io.argosy.raft.LogEntry;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,56 +32,56 @@ class TopicTableTest {
     private long applied;
     private final LeaderUnderTest leader = new LeaderUnderTest(store);
 
-    private TopicOutcome create(String name, int queueCount) {
-        return leader.commit(new CreateTopic(1, name, queueCount, HOUR), TopicOutcome.class);
+    private TopicCommandOutcome create(String name, int queueCount) {
+        return leader.commit(new CreateTopic(1, name, queueCount, HOUR), TopicCommandOutcome.class);
     }
 
-    private TopicOutcome delete(String name) {
-        return leader.commit(new DeleteTopic(1, name), TopicOutcome.class);
+    private TopicCommandOutcome delete(String name) {
+        return leader.commit(new DeleteTopic(1, name), TopicCommandOutcome.class);
     }
 
     @Test
     void theSecondCreationOfANameChangesNothing() {
         TopicView first = new TopicView("a", 1, 8, HOUR);
 
-        assertThat(create("a", 8)).isEqualTo(new TopicOutcome.Created(first));
-        assertThat(create("a", 4)).isEqualTo(new TopicOutcome.Exists(first));
+        assertThat(create("a", 8)).isEqualTo(new TopicCommandOutcome.Created(first));
+        assertThat(create("a", 4)).isEqualTo(new TopicCommandOutcome.Exists(first));
         assertThat(leader.topics.version()).isEqualTo(1);
         assertThat(leader.topics.topic("a")).contains(first);
         assertThat(leader.topics.topic(1)).contains(first);
     }
 
-    private Stage change(Stage stage, long emptyAtIndex) {
-        return leader.commit(new ConfigureBrokerGroup(1, stage, emptyAtIndex), Stage.class);
+    private BrokerGroupStage change(BrokerGroupStage stage, long emptyAtIndex) {
+        return leader.commit(new ConfigureBrokerGroup(1, stage, emptyAtIndex), BrokerGroupStage.class);
     }
 
     @Test
     void aChangeOfTheStageRaisesTheVersionAndSurvivesARestart() {
         List<Long> told = new ArrayList<>();
-        leader.topics.stages().onChange(() -> told.add(leader.topics.version()));
+        leader.topics.lifecycle().onChange(() -> told.add(leader.topics.version()));
 
-        assertThat(change(Stage.LEAVING, 0)).isEqualTo(Stage.LEAVING);
-        change(Stage.LEAVING, 0);
+        assertThat(change(BrokerGroupStage.LEAVING, 0)).isEqualTo(BrokerGroupStage.LEAVING);
+        change(BrokerGroupStage.LEAVING, 0);
         store.flush();
 
         assertThat(told).containsExactly(1L);
         LeaderUnderTest restarted = new LeaderUnderTest(store.crash(), leader.raft.entries());
-        assertThat(restarted.topics.stage()).isEqualTo(Stage.LEAVING);
+        assertThat(restarted.topics.stage()).isEqualTo(BrokerGroupStage.LEAVING);
         assertThat(restarted.topics.version()).isEqualTo(1);
     }
 
     @Test
     void aGroupGoesOnlyIfItIsLeavingAndNothingCameSinceItWasFoundEmpty() {
         long index = leader.commit(new CreateTopic(1, "a", 1, HOUR));
-        assertThat(change(Stage.GONE, index)).isEqualTo(Stage.SERVING);
+        assertThat(change(BrokerGroupStage.GONE, index)).isEqualTo(BrokerGroupStage.SERVING);
 
-        index = leader.commit(new ConfigureBrokerGroup(1, Stage.LEAVING, 0));
+        index = leader.commit(new ConfigureBrokerGroup(1, BrokerGroupStage.LEAVING, 0));
         create("b", 1);
-        assertThat(change(Stage.GONE, index)).isEqualTo(Stage.LEAVING);
+        assertThat(change(BrokerGroupStage.GONE, index)).isEqualTo(BrokerGroupStage.LEAVING);
         assertThat(leader.topics.all()).hasSize(2);
 
-        assertThat(change(Stage.GONE, index + 2)).isEqualTo(Stage.GONE);
-        assertThat(change(Stage.SERVING, 0)).isEqualTo(Stage.GONE);
+        assertThat(change(BrokerGroupStage.GONE, index + 2)).isEqualTo(BrokerGroupStage.GONE);
+        assertThat(change(BrokerGroupStage.SERVING, 0)).isEqualTo(BrokerGroupStage.GONE);
         create("c", 1);
         assertThat(leader.topics.all()).isEmpty();
     }
@@ -89,12 +89,12 @@ class TopicTableTest {
     @Test
     void idsAreNotUsedAgain() {
         create("a", 1);
-        assertThat(delete("a")).isInstanceOf(TopicOutcome.Deleted.class);
+        assertThat(delete("a")).isInstanceOf(TopicCommandOutcome.Deleted.class);
         create("a", 1);
 
         assertThat(leader.topics.topic(1)).isEmpty();
         assertThat(leader.topics.topic("a").orElseThrow().topicId()).isEqualTo(2);
-        assertThat(delete("b")).isEqualTo(new TopicOutcome.Missing("b"));
+        assertThat(delete("b")).isEqualTo(new TopicCommandOutcome.Missing("b"));
     }
 
     @Test
@@ -128,34 +128,34 @@ class TopicTableTest {
 
     @Test
     void settingsChangeAndSurviveARestart() {
-        leader.commit(new CreateTopic(1, "strict", 2, HOUR, WhenFull.REFUSE, TopicType.NORMAL));
+        leader.commit(new CreateTopic(1, "strict", 2, HOUR, FullLogPolicy.REFUSE, TopicType.NORMAL));
         create("usual", 1);
         TopicSettings longer = new TopicSettings(Optional.empty(), Optional.of(HOUR.multipliedBy(9)));
 
-        TopicOutcome altered = leader.commit(new ConfigureTopic(1, "strict", longer), TopicOutcome.class);
+        TopicCommandOutcome altered = leader.commit(new ConfigureTopic(1, "strict", longer), TopicCommandOutcome.class);
 
-        TopicView strict = new TopicView("strict", 1, 2, HOUR.multipliedBy(9), WhenFull.REFUSE);
-        assertThat(altered).isEqualTo(new TopicOutcome.Altered(strict));
+        TopicView strict = new TopicView("strict", 1, 2, HOUR.multipliedBy(9), FullLogPolicy.REFUSE);
+        assertThat(altered).isEqualTo(new TopicCommandOutcome.Altered(strict));
         assertThat(new TopicTable(store).all()).containsExactly(strict, new TopicView("usual", 2, 1, HOUR));
-        assertThat(leader.commit(new ConfigureTopic(1, "none", longer), TopicOutcome.class))
-                .isEqualTo(new TopicOutcome.Missing("none"));
+        assertThat(leader.commit(new ConfigureTopic(1, "none", longer), TopicCommandOutcome.class))
+                .isEqualTo(new TopicCommandOutcome.Missing("none"));
     }
 
     /** In one run, whose rows are written together. */
     @Test
     void whatIsCreatedAlteredAndDeletedAtOnceLeavesTheLastWord() {
-        TopicSettings refuse = new TopicSettings(Optional.of(WhenFull.REFUSE), Optional.empty());
+        TopicSettings refuse = new TopicSettings(Optional.of(FullLogPolicy.REFUSE), Optional.empty());
         leader.machine.apply(Stream.of(
                         new CreateTopic(1, "a", 1, HOUR),
                         new ConfigureTopic(1, "a", refuse),
                         new CreateTopic(1, "b", 1, HOUR),
                         new ConfigureTopic(1, "b", refuse),
                         new DeleteTopic(1, "b"))
-                .map(command -> Entry.of(++applied, 1, EntryType.COMMAND, command.encode()))
+                .map(command -> LogEntry.of(++applied, 1, EntryType.COMMAND, command.encode()))
                 .toList());
 
         assertThat(new TopicTable(store).all())
-                .containsExactly(new TopicView("a", 1, 1, HOUR, WhenFull.REFUSE))
+                .containsExactly(new TopicView("a", 1, 1, HOUR, FullLogPolicy.REFUSE))
                 .isEqualTo(leader.topics.all());
     }
 
@@ -167,11 +167,12 @@ class TopicTableTest {
         assertThat(plain).hasSize(14).startsWith(1);
         assertThat(new CreateTopic(1, "a", 1, HOUR).encode().get(1)).isEqualTo((byte) 1);
 
-        leader.commit(new ConfigureTopic(1, "a", new TopicSettings(Optional.of(WhenFull.REFUSE), Optional.empty())));
+        leader.commit(
+                new ConfigureTopic(1, "a", new TopicSettings(Optional.of(FullLogPolicy.REFUSE), Optional.empty())));
         assertThat(store.get(Family.TOPICS, new byte[] {0, 0, 0, 1}).orElseThrow())
                 .startsWith(2);
-        leader.commit(
-                new ConfigureTopic(1, "a", new TopicSettings(Optional.of(WhenFull.DELETE_OLDEST), Optional.empty())));
+        leader.commit(new ConfigureTopic(
+                1, "a", new TopicSettings(Optional.of(FullLogPolicy.DELETE_OLDEST), Optional.empty())));
         assertThat(store.get(Family.TOPICS, new byte[] {0, 0, 0, 1})).hasValue(plain);
     }
 
@@ -179,12 +180,14 @@ class TopicTableTest {
     void theGroupHasABoundOfQueues() {
         int topics = (int) (TopicTable.GROUP_QUEUES_MAX / CreateTopic.QUEUE_COUNT_MAX);
         for (int i = 0; i < topics; i++) {
-            assertThat(create("topic" + i, CreateTopic.QUEUE_COUNT_MAX)).isInstanceOf(TopicOutcome.Created.class);
+            assertThat(create("topic" + i, CreateTopic.QUEUE_COUNT_MAX))
+                    .isInstanceOf(TopicCommandOutcome.Created.class);
         }
 
-        assertThat(create("one too many", CreateTopic.QUEUE_COUNT_MAX)).isEqualTo(new TopicOutcome.TooManyQueues());
+        assertThat(create("one too many", CreateTopic.QUEUE_COUNT_MAX))
+                .isEqualTo(new TopicCommandOutcome.TooManyQueues());
         delete("topic0");
-        assertThat(create("fits now", CreateTopic.QUEUE_COUNT_MAX)).isInstanceOf(TopicOutcome.Created.class);
+        assertThat(create("fits now", CreateTopic.QUEUE_COUNT_MAX)).isInstanceOf(TopicCommandOutcome.Created.class);
     }
 
     @Test
@@ -192,7 +195,7 @@ class TopicTableTest {
         long index = leader.commit(new CreateTopic(1, "a", 1, HOUR));
         create("b", 1);
 
-        assertThatThrownBy(() -> leader.machine.result(index, TopicOutcome.class))
+        assertThatThrownBy(() -> leader.machine.result(index, TopicCommandOutcome.class))
                 .isInstanceOf(IllegalStateException.class);
     }
 }

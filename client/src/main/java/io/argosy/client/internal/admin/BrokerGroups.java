@@ -2,7 +2,7 @@ package io.argosy.client.internal.admin;
 
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.ClusterDescription.Replica;
-import io.argosy.wire.route.Placement;
+import io.argosy.wire.route.TopicPlacementPolicy;
 import java.util.Comparator;
 import java.util.List;
 
@@ -27,7 +27,7 @@ public final class BrokerGroups {
 
     /** Returns the broker groups that can host a new topic, in the order of automatic creation, with leaderless ones last. */
     public static List<Group> hostsFor(String topic, List<Group> groups) {
-        return Placement.order(topic, staying(groups), Group::name).stream()
+        return TopicPlacementPolicy.order(topic, staying(groups), Group::name).stream()
                 .sorted(Comparator.comparing(group -> group.leaderId().isEmpty()))
                 .toList();
     }

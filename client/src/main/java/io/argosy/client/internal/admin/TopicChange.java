@@ -3,7 +3,7 @@ package io.argosy.client.internal.admin;
 import io.argosy.proto.v1.AlterTopicRequest;
 import io.argosy.proto.v1.TopicInfo;
 import io.argosy.proto.v1.TopicType;
-import io.argosy.wire.route.Placement;
+import io.argosy.wire.route.TopicPlacementPolicy;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
@@ -47,11 +47,11 @@ public record TopicChange(AlterTopicRequest change, SortedMap<String, TopicInfo>
     /** Returns the request for each broker group. */
     public SortedMap<String, AlterTopicRequest> requests(long nowMillis) {
         Iterator<Integer> grown =
-                Placement.grown(shares(), change.getQueueCount()).iterator();
+                TopicPlacementPolicy.grown(shares(), change.getQueueCount()).iterator();
         SortedMap<String, AlterTopicRequest> requests = new TreeMap<>();
         places.forEach((where, topic) -> requests.put(
                 where,
-                NewestSettings.ofTopic(change, topic, places.values(), nowMillis)
+                SettingsChangeRequests.ofTopic(change, topic, places.values(), nowMillis)
                         .setQueueCount(change.getQueueCount() == 0 ? 0 : grown.next())
                         .build()));
         return requests;

@@ -5,19 +5,19 @@ import io.argosy.client.Message;
 import io.argosy.client.SendListener;
 import io.argosy.client.internal.CallFailure;
 import io.argosy.client.internal.ProduceStreams;
-import io.argosy.client.internal.ProduceStreams.Parcel;
-import io.argosy.client.internal.Route;
-import io.argosy.client.internal.StaleRoutes;
-import io.argosy.client.internal.send.Departures;
-import io.argosy.client.internal.send.Lane;
+import io.argosy.client.internal.ProduceStreams.OutgoingBatch;
+import io.argosy.client.internal.StaleRouteRefresher;
+import io.argosy.client.internal.TopicRoute;
+import io.argosy.client.internal.send.InFlightLimiter;
 import io.argosy.client.internal.send.LaneSender;
-import io.argosy.client.internal.send.MissingQueue;
-import io.argosy.client.internal.send.Partition;
-import io.argosy.client.internal.send.SendOrigin;
+import io.argosy.client.internal.send.MissingQueueErrors;
+import io.argosy.client.internal.send.Partitioner;
+import io.argosy.client.internal.send.SendLane;
+import io.argosy.client.internal.send.SenderContext;
 import io.argosy.wire.batch.CompactBatchBuilder;
-import io.argosy.wire.batch.CompactBatchBuilder.Labels;
-import io.argosy.wire.batch.CompactBatchBuilder.Sealed;
-import io.argosy.wire.bulk.BatchIn;
+import io.argosy.wire.batch.CompactBatchBuilder.HeaderFields;
+import io.argosy.wire.batch.CompactBatchBuilder.SealedBatch;
+import io.argosy.wire.bulk.InboundProduceRequest;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -67,12 +67,12 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
 
     private final ProduceStreams streams;
     private final long producer;
-    private final BodyPool bodies;
+    private final BodyBufferPool bodies;
 
     /**
      * The topics with ready backlogs, served round-robin, one request each, so that a topic's batches share requests.
      */
-    private final Set<TopicQueues> readyTopics = new LinkedHashSet<>();
+    private final Set<TopicBacklogs> readyTopics = new LinkedHashSet<>();
 
     private final IntrusiveList<SendBatch> unfinished = new IntrusiveList<>();
     private int idCounter;
@@ -86,27 +86,27 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
      * @param producer the nonzero producer ID by which the cluster deduplicates retries
      * @param firstId the initial value of the message ID counter
      */
-    public BatchSender(SendOrigin origin, long producer, int firstId) {
+    public BatchSender(SenderContext origin, long producer, int firstId) {
         super(origin);
         this.streams = new ProduceStreams(link, origin.identity());
         this.producer = producer;
         this.idCounter = firstId;
-        this.bodies = new BodyPool(options.batchBytesMax());
+        this.bodies = new BodyBufferPool(options.batchBytesMax());
         begin();
     }
 
     /** Creates the state of a topic, which callers pass to {@link #add}. */
-    public TopicQueues topic(Route route) {
-        TopicQueues topic = new TopicQueues(route.topic(), firstQueue, link.nanoTime(), link::isDown);
+    public TopicBacklogs topic(TopicRoute route) {
+        TopicBacklogs topic = new TopicBacklogs(route.topic(), firstQueue, link.nanoTime(), link::isDown);
         learn(topic, route);
         return topic;
     }
 
-    public void learn(TopicQueues topic, Route route) {
+    public void learn(TopicBacklogs topic, TopicRoute route) {
         lock.lock();
         try {
             topic.learn(route);
-            if (!topic.isQuiet()) {
+            if (!topic.isIdle()) {
                 watch();
             }
         } finally {
@@ -122,8 +122,8 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
      * @throws CallFailure if the sender is closed or the topic has no queue for the message
      */
     public void add(
-            TopicQueues topic, Message message, int messageBytes, @Nullable SendListener listener, int heldBytes) {
-        List<Departures.Request> leaving;
+            TopicBacklogs topic, Message message, int messageBytes, @Nullable SendListener listener, int heldBytes) {
+        List<InFlightLimiter.Request> leaving;
         lock.lock();
         try {
             requireOpen();
@@ -134,7 +134,7 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
         } finally {
             lock.unlock();
         }
-        Departures.leave(leaving);
+        InFlightLimiter.sendAll(leaving);
     }
 
     /**
@@ -145,21 +145,21 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
      *     open batch has an incompatible delivery time. Batches of one message would be sent sequentially, one request
      *     each.
      */
-    boolean addWaiting(
-            TopicQueues topic,
+    boolean addDeferred(
+            TopicBacklogs topic,
             Message message,
             long dueMillis,
             int messageBytes,
             @Nullable SendListener listener,
             int heldBytes) {
-        List<Departures.Request> leaving;
+        List<InFlightLimiter.Request> leaving;
         lock.lock();
         try {
             requireOpen();
             QueueBacklog backlog = choose(topic, message);
             SendBatch open = backlog.waiting.peekLast();
             if (!link.takesBatchVersion2(backlog.queue.group())
-                    || (open != null && takes(open, messageBytes) && !open.messages.takesDue(dueMillis))) {
+                    || (open != null && accepts(open, messageBytes) && !open.messages.acceptsDue(dueMillis))) {
                 return false;
             }
             SendBatch batch = append(backlog, messageBytes);
@@ -169,14 +169,14 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
         } finally {
             lock.unlock();
         }
-        Departures.leave(leaving);
+        InFlightLimiter.sendAll(leaving);
         return true;
     }
 
     /** Updates the lane after a message was added, and returns the requests to send now. */
-    private List<Departures.Request> added(SendBatch batch, Message message) {
-        batch.goesAnywhere &= Partition.isAny(message);
-        if (batch.backlog.topic.isQuiet()) {
+    private List<InFlightLimiter.Request> added(SendBatch batch, Message message) {
+        batch.anyQueue &= Partitioner.isAny(message);
+        if (batch.backlog.topic.isIdle()) {
             makeReady(batch.backlog);
         } else {
             consider(batch.backlog);
@@ -184,19 +184,19 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
         return departures.takeReady();
     }
 
-    private QueueBacklog choose(TopicQueues topic, Message message) {
+    private QueueBacklog choose(TopicBacklogs topic, Message message) {
         int queues = topic.size();
         if (queues == 0) {
-            throw MissingQueue.any(topic.topic);
+            throw MissingQueueErrors.any(topic.topic);
         }
-        OptionalInt wanted = Partition.of(message, queues);
+        OptionalInt wanted = Partitioner.of(message, queues);
         if (wanted.isEmpty()) {
             return topic.next();
         }
         if (wanted.getAsInt() >= queues) {
             // Name servers learn of a new topic shortly after its creation, so a retry may find the queue.
             link.refresh(topic.topic);
-            throw MissingQueue.at(wanted.getAsInt(), topic.topic, queues);
+            throw MissingQueueErrors.at(wanted.getAsInt(), topic.topic, queues);
         }
         return topic.at(wanted.getAsInt());
     }
@@ -204,7 +204,7 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
     /** Returns the batch that the message goes into, starting a new one if necessary. */
     private SendBatch append(QueueBacklog backlog, int messageBytes) {
         SendBatch open = backlog.waiting.peekLast();
-        if (open == null || !takes(open, messageBytes)) {
+        if (open == null || !accepts(open, messageBytes)) {
             if (open != null && backlog.equals(backlog.topic.sticky)) {
                 backlog.topic.sticky = null;
             }
@@ -212,7 +212,7 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
             open = new SendBatch(backlog, bodies.take(), now, now + deliveryNanos, flushing);
             backlog.waiting.add(open);
             unfinished.add(open.link);
-            if (backlog.topic.hasGroupBeside(backlog)) {
+            if (backlog.topic.hasOtherGroup(backlog)) {
                 watch();
             }
         }
@@ -224,7 +224,7 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
      * Returns whether the batch accepts the message. A batch that has waited a tenth of the delivery timeout accepts no
      * more, so that later messages get most of their timeout.
      */
-    private boolean takes(SendBatch open, int messageBytes) {
+    private boolean accepts(SendBatch open, int messageBytes) {
         // Use the time of the last sweep, because reading the clock costs as much as adding the message.
         return open.hasRoom(messageBytes, options.batchCountMax(), options.batchBytesMax())
                 && sweptNanos - open.createdNanos <= tenthNanos;
@@ -238,18 +238,18 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
     @Override
     protected long leftNanos(QueueBacklog backlog) {
         SendBatch head = backlog.waiting.element();
-        boolean leaves = lingerNanos == 0 || closed || head.hurries || backlog.waiting.size() > 1 || isFull(head);
+        boolean leaves = lingerNanos == 0 || closed || head.skipsLinger || backlog.waiting.size() > 1 || isFull(head);
         if (leaves) {
             return 0;
         }
         long now = link.nanoTime();
-        return lingerNanos - Math.max(now - head.createdNanos, now - backlog.topic.departedNanos);
+        return lingerNanos - Math.max(now - head.createdNanos, now - backlog.topic.lastSentNanos);
     }
 
     @Override
     protected void linger(QueueBacklog backlog, long nanos) {
-        if (backlog.state == Lane.State.IDLE) {
-            backlog.state = Lane.State.LINGERING;
+        if (backlog.state == SendLane.State.IDLE) {
+            backlog.state = SendLane.State.LINGERING;
             backlog.topic.lingering.add(backlog.link);
             armTimer(backlog.topic, nanos);
         }
@@ -258,19 +258,19 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
     @Override
     protected void makeReady(QueueBacklog backlog) {
         backlog.topic.lingering.remove(backlog.link);
-        backlog.state = Lane.State.READY;
+        backlog.state = SendLane.State.READY;
         backlog.topic.busy++;
         backlog.topic.ready.add(backlog.link);
         readyTopics.add(backlog.topic);
     }
 
-    private void armTimer(TopicQueues topic, long delayNanos) {
+    private void armTimer(TopicBacklogs topic, long delayNanos) {
         if (!topic.timerArmed) {
             topic.timerArmed = link.afterNanos(delayNanos, () -> lingerOver(topic));
         }
     }
 
-    private void lingerOver(TopicQueues topic) {
+    private void lingerOver(TopicBacklogs topic) {
         change(() -> {
             topic.timerArmed = false;
             while (!topic.lingering.isEmpty()) {
@@ -286,29 +286,29 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
     }
 
     /** A batch being sent, with its sequence number and message IDs. */
-    private record Leaving(SendBatch batch, Labels labels) {}
+    private record LabeledBatch(SendBatch batch, HeaderFields labels) {}
 
-    /** A batch that the broker has stored; see {@link ProduceStreams.Outcome#stored}. */
-    private record Stored(SendBatch batch, long baseOffset, int topicId, boolean untouched) {}
+    /** A batch that the broker has stored; see {@link ProduceStreams.BatchCallback#stored}. */
+    private record StoredBatch(SendBatch batch, long baseOffset, int topicId, boolean untouched) {}
 
     /** The batches of one request. The count of those still in flight is guarded by the lock. */
-    private final class Request implements Departures.Request {
-        private final List<Leaving> batches = new ArrayList<>(1);
+    private final class Request implements InFlightLimiter.Request {
+        private final List<LabeledBatch> batches = new ArrayList<>(1);
         private long sizeBytes;
         private int open;
 
         /** Stored batches that are not completed yet. Guarded by this request. */
-        private List<Stored> stored = List.of();
+        private List<StoredBatch> stored = List.of();
 
-        synchronized void addStored(Stored batch) {
+        synchronized void addStored(StoredBatch batch) {
             if (stored.isEmpty()) {
                 stored = new ArrayList<>(batches.size());
             }
             stored.add(batch);
         }
 
-        synchronized List<Stored> takeStored() {
-            List<Stored> taken = stored;
+        synchronized List<StoredBatch> takeStored() {
+            List<StoredBatch> taken = stored;
             stored = List.of();
             return taken;
         }
@@ -319,7 +319,7 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
         }
 
         @Override
-        public void leave() {
+        public void send() {
             streams.send(batches.stream().map(leaving -> parcel(this, leaving)).toList());
         }
     }
@@ -334,43 +334,43 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
      * a request of their own later. A large batch is sent alone, because it would only delay the others.
      */
     @Override
-    public Departures.Request next() {
+    public InFlightLimiter.Request next() {
         Request request = new Request();
-        TopicQueues topic = readyTopics.iterator().next();
+        TopicBacklogs topic = readyTopics.iterator().next();
         QueueBacklog first = topic.ready.first();
         QueueBacklog next = first;
         do {
             SendBatch batch = takeFirst(next);
-            request.batches.add(new Leaving(batch, label(next, batch)));
+            request.batches.add(new LabeledBatch(batch, label(next, batch)));
             request.sizeBytes += batch.sizeBytes();
             if (topic.ready.isEmpty() && !topic.lingering.isEmpty()) {
                 QueueBacklog oldest = topic.lingering.first();
-                if (fits(oldest, first, request)) {
+                if (canShareRequest(oldest, first, request)) {
                     makeReady(oldest);
                 }
             }
             next = topic.ready.isEmpty() ? null : topic.ready.first();
-        } while (next != null && fits(next, first, request));
+        } while (next != null && canShareRequest(next, first, request));
         readyTopics.remove(topic);
         if (next != null) {
             readyTopics.add(topic);
         }
-        topic.departedNanos = link.nanoTime();
+        topic.lastSentNanos = link.nanoTime();
         request.open = request.batches.size();
         return request;
     }
 
-    private static boolean fits(QueueBacklog next, QueueBacklog first, Request request) {
+    private static boolean canShareRequest(QueueBacklog next, QueueBacklog first, Request request) {
         int smallBytesMax = Math.min(SMALL_BATCHES_BYTES_MAX, (request.batches.size() + 1) * SMALL_BATCH_BYTES);
         int bytesMax = Math.max(SHARED_BYTES_MAX, smallBytesMax);
         return next.queue.group().equals(first.queue.group())
-                && request.batches.size() < BatchIn.BATCHES_MAX
+                && request.batches.size() < InboundProduceRequest.BATCHES_MAX
                 && request.sizeBytes + next.waiting.element().messages.sizeBytes() <= bytesMax;
     }
 
     private SendBatch takeFirst(QueueBacklog backlog) {
         backlog.topic.ready.remove(backlog.link);
-        backlog.state = Lane.State.IN_FLIGHT;
+        backlog.state = SendLane.State.IN_FLIGHT;
         SendBatch batch = backlog.waiting.remove();
         if (backlog.equals(backlog.topic.sticky) && backlog.waiting.isEmpty()) {
             backlog.topic.sticky = null;
@@ -378,7 +378,7 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
         return batch;
     }
 
-    private Labels label(QueueBacklog backlog, SendBatch batch) {
+    private HeaderFields label(QueueBacklog backlog, SendBatch batch) {
         if (!batch.hasIds()) {
             batch.identify(producer, link.settings().clock().millis(), idCounter);
             idCounter += batch.count();
@@ -386,13 +386,13 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
         return batch.labels(++backlog.sequence);
     }
 
-    private Parcel parcel(Request request, Leaving leaving) {
+    private OutgoingBatch parcel(Request request, LabeledBatch leaving) {
         SendBatch batch = leaving.batch;
-        Supplier<Sealed> sealed = () -> batch.messages.seal(leaving.labels, options.compression());
-        return new Parcel(batch.backlog.queue, sealed, batch.deadlineNanos, new ProduceStreams.Outcome() {
+        Supplier<SealedBatch> sealed = () -> batch.messages.seal(leaving.labels, options.compression());
+        return new OutgoingBatch(batch.backlog.queue, sealed, batch.deadlineNanos, new ProduceStreams.BatchCallback() {
             @Override
             public void stored(long baseOffset, int topicId, boolean untouched) {
-                request.addStored(new Stored(batch, baseOffset, topicId, untouched && !batch.leftBefore));
+                request.addStored(new StoredBatch(batch, baseOffset, topicId, untouched && !batch.sentBefore));
             }
 
             @Override
@@ -401,21 +401,24 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
             }
 
             @Override
-            public boolean givesUp() {
+            public boolean isAbandoned() {
                 return batch.stranded;
             }
 
             @Override
             public void failed(CallFailure failure) {
                 batch.maybeStored |= failure.mayHaveTakenEffect();
-                if (StaleRoutes.isIndicatedBy(failure) && !batch.maybeStored) {
+                if (StaleRouteRefresher.isIndicatedBy(failure) && !batch.maybeStored) {
                     reroute(request, batch, failure);
                     return;
                 }
                 // If no other broker group is available now, retry the batch on its own, which may have recovered.
                 if (!batch.stranded
-                        || !takeBack(
-                                request, batch, failure, from -> instead(batch).or(() -> Optional.of(from)))) {
+                        || !requeue(
+                                request,
+                                batch,
+                                failure,
+                                from -> failoverTarget(batch).or(() -> Optional.of(from)))) {
                     failBatch(request, batch, failure);
                 }
             }
@@ -424,14 +427,14 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
 
     /** Completes the batches together, so that the lock is taken and a waiting sender is woken only once. */
     private void completeStored(Request request) {
-        List<Stored> stored = request.takeStored();
+        List<StoredBatch> stored = request.takeStored();
         if (stored.isEmpty()) {
             return;
         }
-        List<SendBatch> batches = stored.stream().map(Stored::batch).toList();
+        List<SendBatch> batches = stored.stream().map(StoredBatch::batch).toList();
         release(batches);
         change(() -> stored.forEach(each -> finish(request, each.batch, each.untouched)));
-        tell(batches, () -> stored.forEach(each -> each.batch.succeed(owner, each.baseOffset, each.topicId)));
+        runCallbacks(batches, () -> stored.forEach(each -> each.batch.succeed(owner, each.baseOffset, each.topicId)));
     }
 
     private void failBatch(Request request, SendBatch batch, CallFailure failure) {
@@ -439,19 +442,19 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
         owner.release(batch.heldBytes());
         change(() -> finish(request, batch, false));
         ArgosyException exception = owner.exception(failure);
-        tell(List.of(batch), () -> batch.failed(owner, exception));
+        runCallbacks(List.of(batch), () -> batch.failed(owner, exception));
     }
 
     /** Retries a batch whose queue the broker does not have. Its lane stays busy meanwhile, which keeps the order. */
     private void reroute(Request request, SendBatch batch, CallFailure failure) {
         // An undelete may have replaced the topic with one that has fewer queues.
-        if (batch.goesAnywhere && takeBack(request, batch, failure, from -> from.topic.firstBeside(from))) {
+        if (batch.anyQueue && requeue(request, batch, failure, from -> from.topic.fallback(from))) {
             return;
         }
         link.staleRoutes()
                 .refreshForRetry(batch.backlog.topic.topic, batch.routeRetries++, batch.deadlineNanos)
                 .thenAccept(retry -> {
-                    if (!retry || !takeBack(request, batch, failure, from -> followRoute(batch))) {
+                    if (!retry || !requeue(request, batch, failure, from -> followRoute(batch))) {
                         failBatch(request, batch, failure);
                     }
                 });
@@ -463,8 +466,8 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
         // The batch version of a broker group is known only shortly after its first route.
         Optional<QueueBacklog> target = from.topic
                 .afterRefresh(batch)
-                .map(to -> !batch.messages.waits() || link.takesBatchVersion2(to.queue.group()) ? to : from);
-        if (!batch.goesAnywhere && target.isPresent() && !target.get().equals(from)) {
+                .map(to -> !batch.messages.isPending() || link.takesBatchVersion2(to.queue.group()) ? to : from);
+        if (!batch.anyQueue && target.isPresent() && !target.get().equals(from)) {
             while (!from.waiting.isEmpty()) {
                 move(from.waiting.removeLast(), target.get());
             }
@@ -478,7 +481,7 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
      * @param untouched whether no stream still reads the array, so that it can be reused
      */
     private void finish(Request request, SendBatch batch, boolean untouched) {
-        arrived(request, batch);
+        endFlight(request, batch);
         unfinished.remove(batch.link);
         if (untouched) {
             bodies.giveBack(batch.messages.array());
@@ -487,14 +490,14 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
     }
 
     /** Records that the batch is no longer in flight. */
-    private void arrived(Request request, SendBatch batch) {
-        batch.backlog.state = Lane.State.IDLE;
+    private void endFlight(Request request, SendBatch batch) {
+        batch.backlog.state = SendLane.State.IDLE;
         batch.backlog.topic.busy--;
         request.open--;
         if (request.open == 0) {
-            departures.ended(this);
+            departures.releaseRequest(this);
         }
-        departures.answered(batch.sizeBytes());
+        departures.releaseBytes(batch.sizeBytes());
     }
 
     // --- Failover between broker groups.
@@ -511,16 +514,16 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
         long now = link.nanoTime();
         for (SendBatch batch : unfinished) {
             QueueBacklog from = batch.backlog;
-            if (!batch.goesAnywhere || !from.topic.hasGroupBeside(from)) {
+            if (!batch.anyQueue || !from.topic.hasOtherGroup(from)) {
                 continue;
             }
             watch();
-            if (now - batch.createdNanos < STRANDED_NANOS) {
+            if (now - batch.createdNanos < FAILOVER_NANOS) {
                 break; // The remaining batches are newer.
             }
-            instead(batch).ifPresent(to -> {
+            failoverTarget(batch).ifPresent(to -> {
                 if (from.waiting.remove(batch)) {
-                    restIfEmpty(from);
+                    idleIfEmpty(from);
                     move(batch, to);
                 } else {
                     batch.stranded = true;
@@ -530,16 +533,16 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
     }
 
     /** Returns a backlog in another broker group, if the batch's own broker group is unreachable. */
-    private Optional<QueueBacklog> instead(SendBatch batch) {
+    private Optional<QueueBacklog> failoverTarget(SendBatch batch) {
         return batch.backlog
                 .topic
-                .insteadOf(batch.backlog)
-                .filter(to -> !batch.messages.waits() || link.takesBatchVersion2(to.queue.group()));
+                .failoverTarget(batch.backlog)
+                .filter(to -> !batch.messages.isPending() || link.takesBatchVersion2(to.queue.group()));
     }
 
     private void move(SendBatch batch, QueueBacklog to) {
         batch.backlog = to;
-        batch.hurries = true;
+        batch.skipsLinger = true;
         to.waiting.addFirst(batch);
         consider(to);
     }
@@ -547,7 +550,7 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
     /**
      * Requeues a batch that was in flight. Returns false if it has no target, has expired, or the producer is closed.
      */
-    private boolean takeBack(
+    private boolean requeue(
             Request request,
             SendBatch batch,
             CallFailure failure,
@@ -562,9 +565,9 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
             if (to.isEmpty()) {
                 return;
             }
-            arrived(request, batch);
+            endFlight(request, batch);
             batch.stranded = false;
-            batch.leftBefore = true;
+            batch.sentBefore = true;
             move(batch, to.get());
             consider(from);
             moved.set(true);
@@ -581,18 +584,18 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
             }
             if (batch.backlog.waiting.remove(batch)) {
                 unfinished.remove(batch.link);
-                restIfEmpty(batch.backlog);
+                idleIfEmpty(batch.backlog);
                 taken.add(batch);
             }
         }
         return taken;
     }
 
-    private void restIfEmpty(QueueBacklog backlog) {
-        if (!backlog.waiting.isEmpty() || backlog.state == Lane.State.IN_FLIGHT) {
+    private void idleIfEmpty(QueueBacklog backlog) {
+        if (!backlog.waiting.isEmpty() || backlog.state == SendLane.State.IN_FLIGHT) {
             return;
         }
-        if (backlog.state == Lane.State.READY) {
+        if (backlog.state == SendLane.State.READY) {
             backlog.topic.busy--;
             backlog.topic.ready.remove(backlog.link);
             if (backlog.topic.ready.isEmpty()) {
@@ -600,14 +603,14 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
             }
         }
         backlog.topic.lingering.remove(backlog.link);
-        backlog.state = Lane.State.IDLE;
+        backlog.state = SendLane.State.IDLE;
     }
 
     @Override
-    protected void hurry() {
+    protected void skipLinger() {
         for (SendBatch batch : unfinished) {
-            batch.hurries = true;
-            if (batch.backlog.state == Lane.State.LINGERING) {
+            batch.skipsLinger = true;
+            if (batch.backlog.state == SendLane.State.LINGERING) {
                 makeReady(batch.backlog);
             }
         }

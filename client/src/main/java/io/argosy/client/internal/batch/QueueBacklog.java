@@ -1,17 +1,17 @@
 package io.argosy.client.internal.batch;
 
 import io.argosy.client.QueueRef;
-import io.argosy.client.internal.Queue;
-import io.argosy.client.internal.send.Departures;
-import io.argosy.client.internal.send.Lane;
-import io.argosy.client.internal.send.Partition;
+import io.argosy.client.internal.RouteQueue;
+import io.argosy.client.internal.send.InFlightLimiter;
+import io.argosy.client.internal.send.Partitioner;
+import io.argosy.client.internal.send.SendLane;
 import java.util.Optional;
 
-/** The batches that wait to be sent to one queue. Guarded by the lock of {@link Departures}. */
-final class QueueBacklog extends Lane<SendBatch> {
+/** The batches that wait to be sent to one queue. Guarded by the lock of {@link InFlightLimiter}. */
+final class QueueBacklog extends SendLane<SendBatch> {
 
-    final TopicQueues topic;
-    final Queue queue;
+    final TopicBacklogs topic;
+    final RouteQueue queue;
     final QueueRef ref;
     /** This backlog's node in its topic's list of ready or lingering backlogs. */
     final IntrusiveList.Link<QueueBacklog> link = new IntrusiveList.Link<>(this);
@@ -30,10 +30,10 @@ final class QueueBacklog extends Lane<SendBatch> {
      */
     record Successor(QueueBacklog backlog, long sequence) {}
 
-    QueueBacklog(TopicQueues topic, Queue queue) {
+    QueueBacklog(TopicBacklogs topic, RouteQueue queue) {
         this.topic = topic;
         this.queue = queue;
-        this.ref = Partition.ref(queue);
+        this.ref = Partitioner.ref(queue);
         this.sequence = topic.sequenceOfRemoved;
     }
 }

@@ -5,23 +5,23 @@ import io.argosy.client.Message;
 import io.argosy.client.SendListener;
 import io.argosy.client.SendReceipt;
 import io.argosy.client.internal.HostName;
-import io.argosy.client.internal.send.Departures;
-import io.argosy.client.internal.send.Flushing;
+import io.argosy.client.internal.send.FlushTracker;
+import io.argosy.client.internal.send.InFlightLimiter;
 import io.argosy.client.internal.send.MessageId;
-import io.argosy.client.internal.send.SendOwner;
-import io.argosy.client.internal.send.Sent;
-import io.argosy.client.internal.send.Ticket;
+import io.argosy.client.internal.send.PendingMessageTicket;
+import io.argosy.client.internal.send.PendingSend;
+import io.argosy.client.internal.send.ProducerCallbacks;
 import io.argosy.wire.batch.CompactBatchBuilder;
-import io.argosy.wire.batch.CompactBatchBuilder.Labels;
+import io.argosy.wire.batch.CompactBatchBuilder.HeaderFields;
 import io.argosy.wire.batch.MessageIds;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A batch of messages for one queue, with the listeners for their outcomes. It is filled under the lock of
- * {@link Departures}, and then owned by the request that sends it.
+ * {@link InFlightLimiter}, and then owned by the request that sends it.
  */
-final class SendBatch extends Sent {
+final class SendBatch extends PendingSend {
 
     /** An upper bound on the framing bytes that the batch format adds to a body. */
     private static final int FRAME_BYTES = 8;
@@ -41,16 +41,16 @@ final class SendBatch extends Sent {
     private @Nullable SendListener[] listeners = NO_LISTENERS;
 
     /** Whether the batch is sent without lingering, for example because a caller is flushing. */
-    boolean hurries;
+    boolean skipsLinger;
 
     /** Whether no message of the batch requires a specific queue. */
-    boolean goesAnywhere = true;
+    boolean anyQueue = true;
 
     /** Whether the batch is in flight to a broker group that is down, and should be requeued for another one. */
     volatile boolean stranded;
 
     /** Whether the batch was in flight before, so that the earlier stream may still read its array. */
-    boolean leftBefore;
+    boolean sentBefore;
 
     // Set when the batch is first sent.
     private long producer;
@@ -59,7 +59,7 @@ final class SendBatch extends Sent {
     private int idCounter;
     private int sizeBytes;
 
-    SendBatch(QueueBacklog backlog, byte[] bodies, long nowNanos, long deadlineNanos, Flushing flushing) {
+    SendBatch(QueueBacklog backlog, byte[] bodies, long nowNanos, long deadlineNanos, FlushTracker flushing) {
         super(deadlineNanos, flushing);
         this.backlog = backlog;
         this.createdNanos = nowNanos;
@@ -106,8 +106,8 @@ final class SendBatch extends Sent {
     }
 
     /** Returns the batch's header fields, with its sequence number in the current target queue. */
-    Labels labels(long sequence) {
-        return new Labels(backlog.queue.queueId(), producer, sequence, bornMillis, idSeconds, idCounter);
+    HeaderFields labels(long sequence) {
+        return new HeaderFields(backlog.queue.queueId(), producer, sequence, bornMillis, idSeconds, idCounter);
     }
 
     /** Returns the approximate encoded size. Valid once the batch has been sent. */
@@ -120,25 +120,28 @@ final class SendBatch extends Sent {
      *
      * @param baseOffset the offset of the first message, or its ticket if it is delayed or transactional; -1 if unknown
      */
-    void succeed(SendOwner owner, long baseOffset, int topicId) {
+    void succeed(ProducerCallbacks owner, long baseOffset, int topicId) {
         for (int i = 0; i < listeners.length; i++) {
             SendListener listener = listeners[i];
             if (listener != null) {
                 MessageId id = new MessageId(producer, idSeconds, idCounter + i);
-                SendReceipt receipt = messages.waits()
-                        ? owner.receipt(id, backlog.ref, new Ticket(topicId, baseOffset + i, messages.dueMillis(i)))
+                SendReceipt receipt = messages.isPending()
+                        ? owner.receipt(
+                                id,
+                                backlog.ref,
+                                new PendingMessageTicket(topicId, baseOffset + i, messages.dueMillis(i)))
                         : owner.receipt(id, backlog.ref, baseOffset < 0 ? -1 : baseOffset + i, "", "");
-                tell(backlog.ref, () -> listener.stored(receipt));
+                runListener(backlog.ref, () -> listener.stored(receipt));
             }
         }
     }
 
     @Override
-    protected void failed(SendOwner owner, ArgosyException failure) {
-        ArgosyException told = told(owner, failure);
+    protected void failed(ProducerCallbacks owner, ArgosyException failure) {
+        ArgosyException told = reportedFailure(owner, failure);
         for (SendListener listener : listeners) {
             if (listener != null) {
-                tell(backlog.ref, () -> listener.failed(told));
+                runListener(backlog.ref, () -> listener.failed(told));
             }
         }
     }

@@ -5,18 +5,18 @@ import io.argosy.client.Message;
 import io.argosy.client.QueueRef;
 import io.argosy.client.SendListener;
 import io.argosy.client.SendReceipt;
-import io.argosy.client.internal.send.Flushing;
+import io.argosy.client.internal.send.FlushTracker;
+import io.argosy.client.internal.send.GrpcMessageEncoder;
 import io.argosy.client.internal.send.MessageId;
-import io.argosy.client.internal.send.ProtocolMessage;
-import io.argosy.client.internal.send.SendOwner;
-import io.argosy.client.internal.send.Sent;
+import io.argosy.client.internal.send.PendingSend;
+import io.argosy.client.internal.send.ProducerCallbacks;
 import io.argosy.proto.v2.SendResultEntry;
 import io.argosy.wire.batch.BytesHash;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /** A message that is queued or in flight in a lane, with its timestamps and the listener for its outcome. */
-final class OrderedMessage extends Sent {
+final class OrderedMessage extends PendingSend {
 
     /** The approximate size of a message in a request, excluding its body and attributes. */
     private static final int FRAME_BYTES = 256;
@@ -26,19 +26,19 @@ final class OrderedMessage extends Sent {
     final int groupHash;
 
     final int sizeBytes;
-    private final Single single;
+    private final UnbatchedForm single;
     private final @Nullable SendListener listener;
 
     /** Whether the message requires no specific queue and has no message group. */
-    boolean goesAnywhere;
+    boolean anyQueue;
 
     /** A number that increases in the order in which the sender accepted its messages. */
     long sequence;
 
-    /** The time at which the message was first sent. Valid only if {@link #left} is true. */
-    long leftNanos;
+    /** The time at which the message was first sent. Valid only if {@link #sent} is true. */
+    long firstSentNanos;
 
-    boolean left;
+    boolean sent;
 
     /**
      * Creates an accepted message.
@@ -47,7 +47,11 @@ final class OrderedMessage extends Sent {
      * @param flushing the flush tracker to notify when the message has its outcome
      */
     OrderedMessage(
-            Single single, @Nullable SendListener listener, int heldBytes, long deadlineNanos, Flushing flushing) {
+            UnbatchedForm single,
+            @Nullable SendListener listener,
+            int heldBytes,
+            long deadlineNanos,
+            FlushTracker flushing) {
         super(deadlineNanos, flushing);
         this.single = single;
         this.given = single.given;
@@ -60,7 +64,7 @@ final class OrderedMessage extends Sent {
     }
 
     /** The message in its unbatched form. Created outside the lock, and encoded only once it cannot be batched. */
-    static final class Single {
+    static final class UnbatchedForm {
 
         private final Message given;
         private final int groupHash;
@@ -72,7 +76,7 @@ final class OrderedMessage extends Sent {
         private io.argosy.proto.v2.@Nullable Message encoded;
 
         /** Creates the unbatched form. {@code half} says whether the message belongs to a transaction. */
-        Single(Message given, MessageId id, QueueRef queue, boolean half, String namespace, Instant born) {
+        UnbatchedForm(Message given, MessageId id, QueueRef queue, boolean half, String namespace, Instant born) {
             this.given = given;
             this.groupHash = BytesHash.ofTag(given.messageGroup().orElse(""));
             this.id = id;
@@ -90,7 +94,7 @@ final class OrderedMessage extends Sent {
 
         private io.argosy.proto.v2.Message encoded() {
             if (encoded == null) {
-                encoded = ProtocolMessage.of(given, id, queue, half, namespace, born);
+                encoded = GrpcMessageEncoder.of(given, id, queue, half, namespace, born);
             }
             return encoded;
         }
@@ -114,7 +118,7 @@ final class OrderedMessage extends Sent {
         }
     }
 
-    void stored(SendOwner owner, SendResultEntry entry) {
+    void stored(ProducerCallbacks owner, SendResultEntry entry) {
         boolean waits = single.half || !entry.getRecallHandle().isEmpty();
         stored(
                 owner,
@@ -124,21 +128,21 @@ final class OrderedMessage extends Sent {
                 single.half ? entry.getTransactionId() : "");
     }
 
-    void stored(SendOwner owner, MessageId id, long queueOffset, String recallHandle, String transactionId) {
+    void stored(ProducerCallbacks owner, MessageId id, long queueOffset, String recallHandle, String transactionId) {
         SendListener waiting = listener;
         if (waiting != null) {
             SendReceipt receipt = owner.receipt(id, single.queue, queueOffset, recallHandle, transactionId);
-            tell(single.queue, () -> waiting.stored(receipt));
+            runListener(single.queue, () -> waiting.stored(receipt));
         }
     }
 
     @Override
-    protected void failed(SendOwner owner, ArgosyException failure) {
+    protected void failed(ProducerCallbacks owner, ArgosyException failure) {
         SendListener waiting = listener;
         if (waiting == null) {
             return;
         }
-        ArgosyException told = told(owner, failure);
-        tell(single.queue, () -> waiting.failed(told));
+        ArgosyException told = reportedFailure(owner, failure);
+        runListener(single.queue, () -> waiting.failed(told));
     }
 }

@@ -6,23 +6,23 @@ import io.argosy.client.QueueRef;
 import io.argosy.client.SendListener;
 import io.argosy.client.internal.CallFailure;
 import io.argosy.client.internal.ClientIdentity;
-import io.argosy.client.internal.Reply;
-import io.argosy.client.internal.Route;
+import io.argosy.client.internal.RequestTarget;
+import io.argosy.client.internal.ResponseCallback;
 import io.argosy.client.internal.StatusCodes;
-import io.argosy.client.internal.Target;
-import io.argosy.client.internal.send.Departures;
-import io.argosy.client.internal.send.Lane;
+import io.argosy.client.internal.TopicRoute;
+import io.argosy.client.internal.send.InFlightLimiter;
 import io.argosy.client.internal.send.LaneSender;
 import io.argosy.client.internal.send.MessageId;
-import io.argosy.client.internal.send.MessageIdSource;
-import io.argosy.client.internal.send.Partition;
-import io.argosy.client.internal.send.SendOrigin;
+import io.argosy.client.internal.send.MessageIdGenerator;
+import io.argosy.client.internal.send.Partitioner;
+import io.argosy.client.internal.send.SendLane;
+import io.argosy.client.internal.send.SenderContext;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.MessagingServiceGrpc;
 import io.argosy.proto.v2.SendMessageRequest;
 import io.argosy.proto.v2.SendMessageResponse;
 import io.argosy.proto.v2.Status;
-import io.argosy.wire.batch.GroupQueues;
+import io.argosy.wire.batch.MessageGroupPartitioner;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -46,18 +46,18 @@ import org.jspecify.annotations.Nullable;
  * ahead of all later messages, so their order is preserved across failures.
  *
  * <p>A lane starts with individual messages. Once a response has reported how message groups map to queues, the lane
- * sends compact batches ({@link GroupBatches}). If a batch fails, the next request uses individual messages again, so
+ * sends compact batches ({@link OrderedBatchSender}). If a batch fails, the next request uses individual messages again, so
  * that each gets its own status. A lane has one request in flight, so switching formats preserves the order.
  *
  * <p>The cluster deduplicates individual messages by ID, but only for one minute. A message that may have been stored
- * is therefore not retried for longer than {@link #REPEATABLE_NANOS}.
+ * is therefore not retried for longer than {@link #RETRY_WINDOW_NANOS}.
  */
-public final class OrderedSender extends LaneSender<OrderedMessage, GroupLane> {
+public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane> {
 
     /** The approximate memory overhead of an accepted message. */
     public static final int OVERHEAD_BYTES = 640;
 
-    private static final long REPEATABLE_NANOS = TimeUnit.SECONDS.toNanos(50);
+    private static final long RETRY_WINDOW_NANOS = TimeUnit.SECONDS.toNanos(50);
 
     /** The maximum spread of the deadlines in one request, whose messages all get the earliest deadline. */
     private static final long SHARED_END_NANOS = TimeUnit.SECONDS.toNanos(5);
@@ -69,13 +69,13 @@ public final class OrderedSender extends LaneSender<OrderedMessage, GroupLane> {
     private static final long FORMER_LANE_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
     private final ClientIdentity identity;
-    private final MessageIdSource ids;
+    private final MessageIdGenerator ids;
     private final int countMax;
-    private final Map<String, OrderedTopic> topics = new ConcurrentHashMap<>();
-    private final Deque<GroupLane> ready = new ArrayDeque<>();
+    private final Map<String, TopicLanes> topics = new ConcurrentHashMap<>();
+    private final Deque<OrderedLane> ready = new ArrayDeque<>();
 
     /** The batch sender of each lane number. */
-    private final List<GroupBatches> batches;
+    private final List<OrderedBatchSender> batches;
 
     private long accepted;
 
@@ -84,10 +84,10 @@ public final class OrderedSender extends LaneSender<OrderedMessage, GroupLane> {
      *
      * @param producers supplies the producer IDs for compact batches
      */
-    public OrderedSender(SendOrigin origin, MessageIdSource ids, LongSupplier producers) {
+    public OrderedSender(SenderContext origin, MessageIdGenerator ids, LongSupplier producers) {
         super(origin);
-        this.batches = Stream.generate(() -> new GroupBatches(origin, producers.getAsLong()))
-                .limit(OrderedTopic.LANES)
+        this.batches = Stream.generate(() -> new OrderedBatchSender(origin, producers.getAsLong()))
+                .limit(TopicLanes.LANES)
                 .toList();
         this.identity = origin.identity();
         this.ids = ids;
@@ -102,8 +102,8 @@ public final class OrderedSender extends LaneSender<OrderedMessage, GroupLane> {
                 || message.deliverAfter().isPresent();
     }
 
-    public void learn(Route route) {
-        OrderedTopic topic = topics.get(route.topic());
+    public void learn(TopicRoute route) {
+        TopicLanes topic = topics.get(route.topic());
         if (topic != null) {
             topic.learn(route);
         }
@@ -117,26 +117,26 @@ public final class OrderedSender extends LaneSender<OrderedMessage, GroupLane> {
      * @param heldBytes the send buffer space that was acquired for the message
      * @throws CallFailure if the sender is closed or the topic has no queue for the message
      */
-    public void add(Route route, Message message, boolean half, @Nullable SendListener listener, int heldBytes) {
-        OrderedTopic known = topics.get(message.topic());
-        OrderedTopic topic = known != null
+    public void add(TopicRoute route, Message message, boolean half, @Nullable SendListener listener, int heldBytes) {
+        TopicLanes known = topics.get(message.topic());
+        TopicLanes topic = known != null
                 ? known
                 : topics.computeIfAbsent(
-                        message.topic(), name -> new OrderedTopic(route, firstQueue, link.nanoTime(), link::isDown));
+                        message.topic(), name -> new TopicLanes(route, firstQueue, link.nanoTime(), link::isDown));
         QueueRef queue = topic.place(message);
         Instant now = link.settings().clock().instant();
-        var single = new OrderedMessage.Single(message, ids.next(now), queue, half, identity.namespace(), now);
+        var single = new OrderedMessage.UnbatchedForm(message, ids.next(now), queue, half, identity.namespace(), now);
         change(() -> {
             requireOpen();
             long deadlineNanos = link.nanoTime() + deliveryNanos;
             OrderedMessage send = new OrderedMessage(single, listener, heldBytes, deadlineNanos, flushing);
-            GroupLane lane = topic.lane(send.groupHash, queue.group());
-            send.goesAnywhere = message.messageGroup().isEmpty() && Partition.isAny(message);
+            OrderedLane lane = topic.lane(send.groupHash, queue.group());
+            send.anyQueue = message.messageGroup().isEmpty() && Partitioner.isAny(message);
             send.sequence = ++accepted;
             lane.add(send);
             topic.open++;
             // If the topic has nothing else queued or in flight, there is nothing to batch with.
-            lane.hurries |= topic.open == 1;
+            lane.skipsLinger |= topic.open == 1;
             consider(lane);
         });
     }
@@ -144,13 +144,13 @@ public final class OrderedSender extends LaneSender<OrderedMessage, GroupLane> {
     // --- Scheduling.
 
     @Override
-    protected void makeReady(GroupLane lane) {
-        lane.state = Lane.State.READY;
+    protected void makeReady(OrderedLane lane) {
+        lane.state = SendLane.State.READY;
         ready.add(lane);
     }
 
     @Override
-    protected void linger(GroupLane lane, long nanos) {
+    protected void linger(OrderedLane lane, long nanos) {
         if (!lane.timerArmed) {
             lane.timerArmed = link.afterNanos(
                     nanos,
@@ -162,45 +162,45 @@ public final class OrderedSender extends LaneSender<OrderedMessage, GroupLane> {
     }
 
     @Override
-    protected long leftNanos(GroupLane lane) {
+    protected long leftNanos(OrderedLane lane) {
         long now = link.nanoTime();
-        if (lane.refusals > 0) {
-            return lane.againNanos - now;
+        if (lane.retries > 0) {
+            return lane.retryAtNanos - now;
         }
         if (lane.topic.awaitsFormerLane(lane)) {
             return FORMER_LANE_POLL_NANOS;
         }
         boolean leaves = lingerNanos == 0
-                || lane.hurries
+                || lane.skipsLinger
                 || lane.waiting.size() >= countMax
                 || lane.waitingBytes >= options.batchBytesMax();
-        return leaves ? 0 : lingerNanos - (now - lane.topic.departedNanos);
+        return leaves ? 0 : lingerNanos - (now - lane.topic.lastSentNanos);
     }
 
     @Override
     public boolean hasReady() {
         while (!ready.isEmpty() && ready.element().waiting.isEmpty()) {
-            ready.remove().state = Lane.State.IDLE;
+            ready.remove().state = SendLane.State.IDLE;
         }
         return !ready.isEmpty();
     }
 
     /** The messages of one request, and the deadline of its retries. */
-    private final class Request implements Departures.Request {
-        private final GroupLane lane;
+    private final class Request implements InFlightLimiter.Request {
+        private final OrderedLane lane;
         private final List<OrderedMessage> sends;
         private final long sizeBytes;
         private final long deadlineNanos;
-        private final List<OrderedMessage> again = new ArrayList<>(0);
+        private final List<OrderedMessage> toRetry = new ArrayList<>(0);
 
         /** Messages that the broker rejected because it does not have their topic or queue, with that failure. */
         private final Map<OrderedMessage, ArgosyException> misrouted = new LinkedHashMap<>();
 
-        private final List<OrderedMessage> over;
+        private final List<OrderedMessage> finished;
         private final List<Runnable> outcomes;
 
         /** The failover queue, which is set if the request was abandoned because its broker group is down. */
-        private Optional<QueueRef> instead = Optional.empty();
+        private Optional<QueueRef> failover = Optional.empty();
 
         /** The number of queues for message groups if the request uses compact batches, or otherwise 0. */
         private final int groupQueues;
@@ -208,18 +208,18 @@ public final class OrderedSender extends LaneSender<OrderedMessage, GroupLane> {
         /** The value of {@code groupQueues} for the lane's next request. */
         private int groupQueuesAfter;
 
-        Request(GroupLane lane, List<OrderedMessage> sends, long sizeBytes, long deadlineNanos, int groupQueues) {
+        Request(OrderedLane lane, List<OrderedMessage> sends, long sizeBytes, long deadlineNanos, int groupQueues) {
             this.lane = lane;
             this.groupQueues = groupQueues;
             this.sends = sends;
             this.sizeBytes = sizeBytes;
             this.deadlineNanos = deadlineNanos;
-            this.over = new ArrayList<>(sends.size());
+            this.finished = new ArrayList<>(sends.size());
             this.outcomes = new ArrayList<>(sends.size());
         }
 
         void end(OrderedMessage send, Runnable outcome) {
-            over.add(send);
+            finished.add(send);
             outcomes.add(outcome);
         }
 
@@ -229,16 +229,16 @@ public final class OrderedSender extends LaneSender<OrderedMessage, GroupLane> {
         }
 
         @Override
-        public void leave() {
+        public void send() {
             if (groupQueues > 0) {
                 batches.get(lane.number).send(lane, sends, groupQueues, deadlineNanos, new BatchOutcomes(this));
             } else {
-                leaveSingly(this);
+                sendIndividually(this);
             }
         }
     }
 
-    private final class BatchOutcomes implements GroupBatches.Outcomes {
+    private final class BatchOutcomes implements OrderedBatchSender.OutcomeListener {
         private final Request request;
         private final Map<CallFailure, ArgosyException> failures = new HashMap<>();
 
@@ -253,30 +253,30 @@ public final class OrderedSender extends LaneSender<OrderedMessage, GroupLane> {
         }
 
         @Override
-        public void refused(OrderedMessage send, CallFailure why) {
+        public void rejected(OrderedMessage send, CallFailure why) {
             unsent(send, why, true);
         }
 
         @Override
         public void failed(OrderedMessage send, CallFailure why) {
-            unsent(send, why, didNothing(why));
+            unsent(send, why, hadNoEffect(why));
         }
 
         private void unsent(OrderedMessage send, CallFailure why, boolean nothingHappened) {
             request.groupQueuesAfter = 0;
-            againOrFail(request, send, nothingHappened, failures.computeIfAbsent(why, owner::exception));
+            retryOrFail(request, send, nothingHappened, failures.computeIfAbsent(why, owner::exception));
         }
 
         @Override
-        public void over() {
+        public void completed() {
             finish(request);
         }
     }
 
     /** Builds the next request. Its messages share one deadline, so those with a much later deadline stay queued. */
     @Override
-    public Departures.Request next() {
-        GroupLane lane = ready.remove();
+    public InFlightLimiter.Request next() {
+        OrderedLane lane = ready.remove();
         long now = link.nanoTime();
         long first = endNanos(lane.waiting.element(), now);
         long end = first;
@@ -298,40 +298,40 @@ public final class OrderedSender extends LaneSender<OrderedMessage, GroupLane> {
         }
         for (OrderedMessage send : sends) {
             lane.sentSequenceMax = Math.max(lane.sentSequenceMax, send.sequence);
-            if (!send.left) {
-                send.left = true;
-                send.leftNanos = now;
+            if (!send.sent) {
+                send.sent = true;
+                send.firstSentNanos = now;
             }
         }
-        lane.hurries &= !lane.waiting.isEmpty();
-        lane.state = Lane.State.IN_FLIGHT;
-        lane.topic.departed(now);
+        lane.skipsLinger &= !lane.waiting.isEmpty();
+        lane.state = SendLane.State.IN_FLIGHT;
+        lane.topic.recordSent(now);
         return new Request(lane, sends, sizeBytes, end, groupQueues);
     }
 
     /** Returns the time until which the message may be retried if it is sent now. */
     private static long endNanos(OrderedMessage send, long now) {
-        long repeatable = (send.left ? send.leftNanos : now) + REPEATABLE_NANOS;
+        long repeatable = (send.sent ? send.firstSentNanos : now) + RETRY_WINDOW_NANOS;
         return repeatable - send.deadlineNanos < 0 ? repeatable : send.deadlineNanos;
     }
 
     // --- Requests.
 
-    private void leaveSingly(Request request) {
+    private void sendIndividually(Request request) {
         SendMessageRequest.Builder message = SendMessageRequest.newBuilder();
         request.sends.forEach(send -> message.addMessages(send.singly()));
         long leftNanos = link.nanoTime();
         link.call(
-                new Target.Group(request.lane.brokerGroup),
+                new RequestTarget.Group(request.lane.brokerGroup),
                 MessagingServiceGrpc.getSendMessageMethod(),
                 message.build(),
                 identity,
-                what(request),
+                description(request),
                 request.deadlineNanos,
                 SendMessageResponse::getStatus,
-                new Reply<SendMessageResponse>() {
+                new ResponseCallback<SendMessageResponse>() {
                     @Override
-                    public void answered(SendMessageResponse answer) {
+                    public void onResponse(SendMessageResponse answer) {
                         OrderedSender.this.answered(request, answer);
                     }
 
@@ -341,21 +341,21 @@ public final class OrderedSender extends LaneSender<OrderedMessage, GroupLane> {
                     }
 
                     @Override
-                    public void mayBeDone() {
+                    public void onUnknownOutcome() {
                         request.sends.forEach(send -> send.maybeStored = true);
                     }
 
                     @Override
-                    public boolean givesUp() {
-                        if (link.nanoTime() - leftNanos >= STRANDED_NANOS) {
-                            request.instead = request.lane.topic.insteadOf(request.lane.brokerGroup);
+                    public boolean isAbandoned() {
+                        if (link.nanoTime() - leftNanos >= FAILOVER_NANOS) {
+                            request.failover = request.lane.topic.failoverTarget(request.lane.brokerGroup);
                         }
-                        return request.instead.isPresent();
+                        return request.failover.isPresent();
                     }
                 });
     }
 
-    private static String what(Request request) {
+    private static String description(Request request) {
         return "sending to topic " + request.lane.topic.name;
     }
 
@@ -368,15 +368,15 @@ public final class OrderedSender extends LaneSender<OrderedMessage, GroupLane> {
             failed(
                     request,
                     refused
-                            ? StatusCodes.failure(answer.getStatus(), what(request))
+                            ? StatusCodes.failure(answer.getStatus(), description(request))
                             : new CallFailure(
                                     CallFailure.Kind.UNKNOWN_OUTCOME,
                                     0,
-                                    what(request) + " returned results for " + answer.getEntriesCount()
+                                    description(request) + " returned results for " + answer.getEntriesCount()
                                             + " messages, not for " + request.sends.size()));
             return;
         }
-        request.groupQueuesAfter = GroupQueues.toldBy(answer);
+        request.groupQueuesAfter = MessageGroupPartitioner.queueCountIn(answer);
         long now = link.nanoTime();
         Map<Status, ArgosyException> failures = new HashMap<>();
         for (int i = 0; i < request.sends.size(); i++) {
@@ -387,10 +387,10 @@ public final class OrderedSender extends LaneSender<OrderedMessage, GroupLane> {
                 request.end(send, () -> send.stored(owner, entry));
             } else if (StatusCodes.isRetryable(status.getCode()) && endNanos(send, now) - now > 0) {
                 send.maybeStored |= StatusCodes.isUnknownOutcome(status.getCode());
-                request.again.add(send);
+                request.toRetry.add(send);
             } else {
                 ArgosyException failure = failures.computeIfAbsent(
-                        status, each -> owner.exception(StatusCodes.failure(each, what(request))));
+                        status, each -> owner.exception(StatusCodes.failure(each, description(request))));
                 rerouteOrFail(request, send, failure);
             }
         }
@@ -400,23 +400,23 @@ public final class OrderedSender extends LaneSender<OrderedMessage, GroupLane> {
     private void failed(Request request, CallFailure failure) {
         ArgosyException exception = owner.exception(failure);
         for (OrderedMessage send : request.sends) {
-            againOrFail(request, send, didNothing(failure), exception);
+            retryOrFail(request, send, hadNoEffect(failure), exception);
         }
         finish(request);
     }
 
-    private static boolean didNothing(CallFailure failure) {
+    private static boolean hadNoEffect(CallFailure failure) {
         return failure.kind() == CallFailure.Kind.BUSY || failure.kind() == CallFailure.Kind.NOT_REACHABLE;
     }
 
-    private void againOrFail(Request request, OrderedMessage send, boolean nothingHappened, ArgosyException failure) {
+    private void retryOrFail(Request request, OrderedMessage send, boolean nothingHappened, ArgosyException failure) {
         long now = link.nanoTime();
         if (nothingHappened) {
-            send.left = send.maybeStored;
+            send.sent = send.maybeStored;
         }
-        if ((nothingHappened || request.instead.isPresent()) && endNanos(send, now) - now > 0) {
+        if ((nothingHappened || request.failover.isPresent()) && endNanos(send, now) - now > 0) {
             send.maybeStored |= !nothingHappened;
-            request.again.add(send);
+            request.toRetry.add(send);
         } else {
             rerouteOrFail(request, send, failure);
         }
@@ -447,9 +447,9 @@ public final class OrderedSender extends LaneSender<OrderedMessage, GroupLane> {
 
     /** Moves the misrouted messages to their lanes in the current route, or fails them. Called with the lock held. */
     private void reroute(Request request, boolean retry) {
-        Map<GroupLane, List<OrderedMessage>> moved = new LinkedHashMap<>();
+        Map<OrderedLane, List<OrderedMessage>> moved = new LinkedHashMap<>();
         request.misrouted.forEach((send, failure) -> {
-            Optional<GroupLane> to = retry && !closed ? placeAgain(request.lane, send) : Optional.empty();
+            Optional<OrderedLane> to = retry && !closed ? placeAgain(request.lane, send) : Optional.empty();
             if (to.isPresent()) {
                 moved.computeIfAbsent(to.get(), lane -> new ArrayList<>()).add(send);
             } else {
@@ -465,53 +465,53 @@ public final class OrderedSender extends LaneSender<OrderedMessage, GroupLane> {
     /**
      * Returns the message's new lane, or empty if it has no queue or a later message of its group may have been sent.
      */
-    private Optional<GroupLane> placeAgain(GroupLane from, OrderedMessage send) {
+    private Optional<OrderedLane> placeAgain(OrderedLane from, OrderedMessage send) {
         QueueRef queue;
         try {
             queue = from.topic.place(send.given);
         } catch (CallFailure noQueue) {
             return Optional.empty(); // The caller reports the broker's rejection, which says the same.
         }
-        GroupLane to = queue.group().equals(from.brokerGroup) ? from : from.topic.lane(send.groupHash, queue.group());
+        OrderedLane to = queue.group().equals(from.brokerGroup) ? from : from.topic.lane(send.groupHash, queue.group());
         if (send.groupHash != 0 && !to.equals(from) && to.sentSequenceMax > send.sequence) {
             return Optional.empty();
         }
         send.moveTo(queue);
-        send.left = false;
+        send.sent = false;
         send.routeRetries++;
         return Optional.of(to);
     }
 
     /** Completes a request. The lane's next request is sent before user callbacks run. */
     private void complete(Request request, boolean retryMisrouted) {
-        GroupLane lane = request.lane;
+        OrderedLane lane = request.lane;
         List<OrderedMessage> dropped = new ArrayList<>(0);
         change(() -> {
-            departures.answered(request.sizeBytes);
-            departures.ended(this);
+            departures.releaseBytes(request.sizeBytes);
+            departures.releaseRequest(this);
             lane.groupQueues = request.groupQueuesAfter;
             if (closed) {
-                lane.topic.open -= request.again.size();
-                dropped.addAll(request.again);
+                lane.topic.open -= request.toRetry.size();
+                dropped.addAll(request.toRetry);
             } else {
-                for (int i = request.again.size() - 1; i >= 0; i--) {
-                    lane.addFirst(request.again.get(i));
+                for (int i = request.toRetry.size() - 1; i >= 0; i--) {
+                    lane.addFirst(request.toRetry.get(i));
                 }
-                request.instead.ifPresent(queue -> move(lane, queue));
+                request.failover.ifPresent(queue -> move(lane, queue));
             }
             reroute(request, retryMisrouted);
-            lane.state = Lane.State.IDLE;
-            lane.topic.open -= request.over.size();
-            if (request.again.isEmpty()) {
-                lane.refusals = 0;
+            lane.state = SendLane.State.IDLE;
+            lane.topic.open -= request.finished.size();
+            if (request.toRetry.isEmpty()) {
+                lane.retries = 0;
             } else {
-                lane.againNanos = link.nanoTime() + TimeUnit.MILLISECONDS.toNanos(link.backoffMillis(lane.refusals));
-                lane.refusals++;
+                lane.retryAtNanos = link.nanoTime() + TimeUnit.MILLISECONDS.toNanos(link.backoffMillis(lane.retries));
+                lane.retries++;
             }
             consider(lane);
         });
-        release(request.over);
-        tell(request.over, () -> request.outcomes.forEach(Runnable::run));
+        release(request.finished);
+        runCallbacks(request.finished, () -> request.outcomes.forEach(Runnable::run));
         fail(dropped, closedTooEarly());
     }
 
@@ -519,9 +519,9 @@ public final class OrderedSender extends LaneSender<OrderedMessage, GroupLane> {
      * Moves the messages without a specific queue to the front of another broker group's lane, since they are older.
      * Called with the lock held.
      */
-    private void move(GroupLane from, QueueRef queue) {
-        GroupLane to = from.topic.lane(0, queue.group());
-        List<OrderedMessage> moved = from.removeThoseThatGoAnywhere();
+    private void move(OrderedLane from, QueueRef queue) {
+        OrderedLane to = from.topic.lane(0, queue.group());
+        List<OrderedMessage> moved = from.removeMovable();
         for (int i = moved.size() - 1; i >= 0; i--) {
             moved.get(i).moveTo(queue);
             to.addFirst(moved.get(i));
@@ -534,7 +534,7 @@ public final class OrderedSender extends LaneSender<OrderedMessage, GroupLane> {
     @Override
     protected List<OrderedMessage> takeWaiting(Predicate<OrderedMessage> meant) {
         List<OrderedMessage> taken = new ArrayList<>(0);
-        for (OrderedTopic topic : topics.values()) {
+        for (TopicLanes topic : topics.values()) {
             topic.lanes().forEach(lane -> {
                 while (!lane.waiting.isEmpty() && meant.test(lane.waiting.element())) {
                     taken.add(lane.remove());
@@ -546,10 +546,10 @@ public final class OrderedSender extends LaneSender<OrderedMessage, GroupLane> {
     }
 
     @Override
-    protected void hurry() {
-        for (OrderedTopic topic : topics.values()) {
+    protected void skipLinger() {
+        for (TopicLanes topic : topics.values()) {
             topic.lanes().filter(lane -> !lane.waiting.isEmpty()).forEach(lane -> {
-                lane.hurries = true;
+                lane.skipsLinger = true;
                 consider(lane);
             });
         }
@@ -558,6 +558,6 @@ public final class OrderedSender extends LaneSender<OrderedMessage, GroupLane> {
     @Override
     public void close() {
         super.close();
-        batches.forEach(GroupBatches::close);
+        batches.forEach(OrderedBatchSender::close);
     }
 }

@@ -2,7 +2,7 @@ package io.argosy.client.internal.send;
 
 import io.argosy.client.ArgosyException;
 import io.argosy.client.internal.CallFailure;
-import io.argosy.client.internal.Callbacks;
+import io.argosy.client.internal.CallbackScope;
 import io.argosy.client.internal.ClusterLink;
 import java.time.Duration;
 import java.util.List;
@@ -15,23 +15,24 @@ import java.util.function.Predicate;
  * if the first of two requests failed and the second succeeded. Throughput comes from batching: messages that arrive
  * while a request is in flight share the next request.
  *
- * <p>The state is guarded by the lock of {@link Departures}. There is no sender thread, because a hand-off to another
+ * <p>The state is guarded by the lock of {@link InFlightLimiter}. There is no sender thread, because a hand-off to another
  * thread would add latency to every synchronous send.
  *
  * @param <M> the element of a lane, which is one message or a batch
  */
-public abstract class LaneSender<M extends Sent, L extends Lane<M>> implements Departures.Source {
+public abstract class LaneSender<M extends PendingSend, L extends SendLane<M>>
+        implements InFlightLimiter.RequestSource {
 
     /**
      * How long a message waits for a broker group that is down before it fails over. The original group would
      * deduplicate the retry if it recovers in time; another group cannot.
      */
-    protected static final long STRANDED_NANOS = Duration.ofSeconds(2).toNanos();
+    protected static final long FAILOVER_NANOS = Duration.ofSeconds(2).toNanos();
 
     protected final ClusterLink link;
-    protected final SendOwner owner;
+    protected final ProducerCallbacks owner;
     protected final SendOptions options;
-    protected final Departures departures;
+    protected final InFlightLimiter departures;
     protected final ReentrantLock lock;
     protected final int firstQueue;
     protected final long lingerNanos;
@@ -39,7 +40,7 @@ public abstract class LaneSender<M extends Sent, L extends Lane<M>> implements D
     /** A tenth of {@link #deliveryNanos}. */
     protected final long tenthNanos;
 
-    protected Flushing flushing = new Flushing();
+    protected FlushTracker flushing = new FlushTracker();
     protected boolean closed;
     /** The time of the last check for expired sends. */
     protected long sweptNanos;
@@ -47,7 +48,7 @@ public abstract class LaneSender<M extends Sent, L extends Lane<M>> implements D
     private CompletableFuture<Void> flushed = CompletableFuture.completedFuture(null);
     private Runnable stopSweep = () -> {};
 
-    protected LaneSender(SendOrigin origin) {
+    protected LaneSender(SenderContext origin) {
         this.link = origin.link();
         this.owner = origin.owner();
         this.options = origin.options();
@@ -62,7 +63,7 @@ public abstract class LaneSender<M extends Sent, L extends Lane<M>> implements D
 
     /** Starts the expiry timer and registers this sender. Subclasses call this at the end of their constructor. */
     protected final void begin() {
-        stopSweep = link.every(Duration.ofNanos(tenthNanos / 2).plusMillis(1), this::failLate);
+        stopSweep = link.every(Duration.ofNanos(tenthNanos / 2).plusMillis(1), this::failExpired);
         departures.join(this);
     }
 
@@ -76,14 +77,14 @@ public abstract class LaneSender<M extends Sent, L extends Lane<M>> implements D
     protected abstract void linger(L lane, long nanos);
 
     /** Makes all queued messages ready without lingering. */
-    protected abstract void hurry();
+    protected abstract void skipLinger();
 
     /** Removes and returns the unsent elements that match, oldest first. A lane's scan stops at its first non-match. */
     protected abstract List<M> takeWaiting(Predicate<M> meant);
 
     /** Runs the change with the lock held, and then sends the requests that are ready. */
     protected final void change(Runnable change) {
-        List<Departures.Request> leaving;
+        List<InFlightLimiter.Request> leaving;
         lock.lock();
         try {
             change.run();
@@ -91,7 +92,7 @@ public abstract class LaneSender<M extends Sent, L extends Lane<M>> implements D
         } finally {
             lock.unlock();
         }
-        Departures.leave(leaving);
+        InFlightLimiter.sendAll(leaving);
     }
 
     protected final void requireOpen() {
@@ -122,9 +123,9 @@ public abstract class LaneSender<M extends Sent, L extends Lane<M>> implements D
     }
 
     /** Runs the user callbacks. Called after the next request has been sent, because user code may be slow. */
-    protected final void tell(List<M> sends, Runnable outcomes) {
+    protected final void runCallbacks(List<M> sends, Runnable outcomes) {
         try {
-            Callbacks.run(outcomes);
+            CallbackScope.run(outcomes);
         } finally {
             sends.forEach(send -> send.flushing.ended());
         }
@@ -134,7 +135,7 @@ public abstract class LaneSender<M extends Sent, L extends Lane<M>> implements D
         if (!sends.isEmpty()) {
             ArgosyException failure = owner.exception(why);
             release(sends);
-            tell(sends, () -> sends.forEach(send -> send.failed(owner, failure)));
+            runCallbacks(sends, () -> sends.forEach(send -> send.failed(owner, failure)));
         }
     }
 
@@ -142,7 +143,7 @@ public abstract class LaneSender<M extends Sent, L extends Lane<M>> implements D
      * Fails the unsent messages that are in the last tenth of their delivery timeout. Sent that late, they would reach
      * the cluster and still time out, and under overload this would happen to every message.
      */
-    private void failLate() {
+    private void failExpired() {
         List<M> late;
         lock.lock();
         try {
@@ -162,22 +163,22 @@ public abstract class LaneSender<M extends Sent, L extends Lane<M>> implements D
 
     /** Sends all accepted messages without lingering. The future completes when each has succeeded or failed. */
     public final CompletableFuture<Void> flush() {
-        List<Departures.Request> leaving;
+        List<InFlightLimiter.Request> leaving;
         CompletableFuture<Void> all;
-        Flushing ended;
+        FlushTracker ended;
         lock.lock();
         try {
             ended = flushing;
-            flushing = new Flushing();
+            flushing = new FlushTracker();
             flushed = flushed.isDone() ? ended.done() : CompletableFuture.allOf(flushed, ended.done());
             all = flushed;
-            hurry();
+            skipLinger();
             leaving = departures.takeReady();
         } finally {
             lock.unlock();
         }
         ended.complete();
-        Departures.leave(leaving);
+        InFlightLimiter.sendAll(leaving);
         return all;
     }
 

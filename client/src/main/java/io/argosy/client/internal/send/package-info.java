@@ -1,10 +1,10 @@
 /**
  * The parts that the producer's senders share: lanes, in-flight limits, message IDs, partitioning and the encoding of
  * unbatched messages. It uses only the value types of the public package, and creates receipts and exceptions through
- * {@link io.argosy.client.internal.send.SendOwner}. One lock per producer, in
- * {@link io.argosy.client.internal.send.Departures}, guards all lanes. Not a public API.
+ * {@link io.argosy.client.internal.send.ProducerCallbacks}. One lock per producer, in
+ * {@link io.argosy.client.internal.send.InFlightLimiter}, guards all lanes. Not a public API.
  *
- * <p>A {@link io.argosy.client.internal.send.Lane} has these states:
+ * <p>A {@link io.argosy.client.internal.send.SendLane} has these states:
  * <ul>
  *   <li>IDLE: a new message makes it READY if the message is due, or otherwise LINGERING. An ordered lane stays IDLE
  *       while it waits for its timer.

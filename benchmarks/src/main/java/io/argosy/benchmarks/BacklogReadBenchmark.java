@@ -1,0 +1,85 @@
+package io.argosy.benchmarks;
+
+import java.io.Closeable;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.LongAdder;
+
+/**
+ * Measures consumer throughput: fills a topic, then reads all of it several times, each time in a new consumer group.
+ */
+final class BacklogReadBenchmark {
+
+    private static final long SECONDS_MAX = 300;
+
+    private final BenchmarkContext bed;
+
+    BacklogReadBenchmark(BenchmarkContext bed) {
+        this.bed = bed;
+    }
+
+    BenchmarkResult run(LoadGenerator.LoadProfile fill, int times) throws Exception {
+        bed.create(fill.target());
+
+        bed.printProgress("filling with %,d messages", fill.limit());
+        LoadStatistics counters = bed.fill(fill);
+        long stored = counters.doneCount();
+        MeasurementSeries slices = new MeasurementSeries();
+        List<Double> first = new ArrayList<>();
+        for (int i = 1; i <= times; i++) {
+            Drained drained = drain(fill.target(), stored);
+            bed.printProgress(
+                    "%,12.0f/s, the first message after %,.0f ms%s",
+                    drained.slice.rate(), drained.firstMillis, drained.slice.quiet() ? "" : "  noisy");
+            // The first pass only warms up the client.
+            if (i > 1 || times == 1) {
+                slices.add(drained.slice);
+                first.add(drained.firstMillis);
+            }
+        }
+        first.sort(null);
+        return new BenchmarkResult()
+                .with(slices, fill.bodyBytes())
+                .with("firstMessageMillis", BenchmarkReport.median(first).orElse(0))
+                .with("failures", (double) counters.failedCount())
+                .withMemory(bed.meter().residentMebibytes());
+    }
+
+    /** @param slice the interval from the first message to the last */
+    private record Drained(MeasurementInterval slice, double firstMillis) {}
+
+    private Drained drain(TargetTopics target, long expected) throws Exception {
+        LongAdder received = new LongAdder();
+        CountDownLatch begun = new CountDownLatch(1);
+        CountDownLatch done = new CountDownLatch(1);
+        AtomicLong counted = new AtomicLong();
+        long startNanos = System.nanoTime();
+        Closeable consumer = bed.consume(target, true, body -> {
+            received.increment();
+            if (begun.getCount() > 0) {
+                begun.countDown();
+            }
+            if (counted.incrementAndGet() == expected) {
+                done.countDown();
+            }
+        });
+        try {
+            if (!begun.await(SECONDS_MAX, TimeUnit.SECONDS)) {
+                throw new IllegalStateException("no message within " + SECONDS_MAX + " s");
+            }
+            double firstMillis = (System.nanoTime() - startNanos) / 1e6;
+            ResourceUsageMeter.OpenInterval stretch = bed.meter().begin();
+            boolean complete = done.await(SECONDS_MAX, TimeUnit.SECONDS);
+            MeasurementInterval slice = stretch.end(received.sum(), 0);
+            if (!complete) {
+                bed.printProgress("only %,d of %,d messages within %d s", received.sum(), expected, SECONDS_MAX);
+            }
+            return new Drained(slice, firstMillis);
+        } finally {
+            consumer.close();
+        }
+    }
+}

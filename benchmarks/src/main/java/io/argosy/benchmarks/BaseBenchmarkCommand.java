@@ -1,0 +1,20 @@
+package io.argosy.benchmarks;
+
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+/** The base class of the commands that benchmark a running system. */
+@Command(mixinStandardHelpOptions = true)
+abstract class BaseBenchmarkCommand implements Callable<Integer> {
+
+    @Mixin
+    final BenchmarkOptions bed = new BenchmarkOptions();
+
+    /** The base class of the commands that send messages to topics that they create. */
+    abstract static class WithTarget extends BaseBenchmarkCommand {
+
+        @Mixin
+        final BenchmarkTopicOptions target = new BenchmarkTopicOptions();
+    }
+}

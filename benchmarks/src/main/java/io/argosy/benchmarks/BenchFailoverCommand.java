@@ -1,0 +1,25 @@
+package io.argosy.benchmarks;
+
+import java.util.Map;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** The {@code argosy bench failover} command, which measures how long sends stall when the leader is killed. */
+@Command(
+        name = "failover",
+        description = "Measures failover time: kills the leader while a producer sends, and reports the longest gap"
+                + " between acknowledgements.",
+        footer = "argosy bench failover --kills 3")
+final class BenchFailoverCommand extends BaseBenchmarkCommand.WithTarget {
+
+    @Option(names = "--kills", defaultValue = "5", description = "Number of times to kill the leader (default: 5)")
+    private int kills;
+
+    @Override
+    public Integer call() throws Exception {
+        NodeControlScript control = bed.requireControl();
+        Map<String, String> parameters = target.parameters();
+        parameters.put("kills", Integer.toString(kills));
+        return bed.run(parameters, on -> new FailoverBenchmark(on, control).run(target.target(), kills));
+    }
+}

@@ -1,0 +1,38 @@
+package io.argosy.benchmarks;
+
+import java.util.Map;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** The {@code argosy bench overload} command, which sends faster than the cluster's peak throughput. */
+@Command(
+        name = "overload",
+        description = "Sends faster than the cluster's peak throughput, and measures acknowledged messages,"
+                + " rejected messages and memory use.",
+        footer = "argosy bench overload --factor 2")
+final class BenchOverloadCommand extends BaseBenchmarkCommand.WithTarget {
+
+    @Option(names = "--producers", defaultValue = "4", description = "Number of producers (default: 4)")
+    private int producers;
+
+    @Option(
+            names = "--factor",
+            defaultValue = "3",
+            description = "Send rate, as a multiple of the measured peak throughput (default: 3)")
+    private double factor;
+
+    @Override
+    public Integer call() throws Exception {
+        LoadGenerator.LoadProfile peak =
+                LoadGenerator.LoadProfile.unthrottled(target.target(), target.sizeBytes(), 1, 0);
+        Map<String, String> parameters = target.parameters();
+        parameters.put("producers", Integer.toString(producers));
+        parameters.put("factor", Double.toString(factor));
+        return bed.run(parameters, on -> {
+            // A blocking producer could not offer more than the peak rate.
+            try (Driver impatient = bed.open(Map.of("maxBlockMillis", "0"))) {
+                return new OverloadBenchmark(on).run(peak, impatient, producers, factor);
+            }
+        });
+    }
+}

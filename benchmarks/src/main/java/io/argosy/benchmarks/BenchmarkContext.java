@@ -1,0 +1,157 @@
+package io.argosy.benchmarks;
+
+import java.io.Closeable;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.HdrHistogram.Histogram;
+
+/**
+ * The environment of one benchmark run: the driver, the resource meter and the timing. Closing it deletes the topics
+ * that it created.
+ */
+record BenchmarkContext(
+        Driver driver,
+        ResourceUsageMeter meter,
+        BenchmarkDurations timing,
+        Optional<NodeControlScript> control,
+        List<String> topics)
+        implements AutoCloseable {
+
+    BenchmarkContext(
+            Driver driver, ResourceUsageMeter meter, BenchmarkDurations timing, Optional<NodeControlScript> control) {
+        this(driver, meter, timing, control, new ArrayList<>());
+    }
+
+    /** Creates the target's topics. */
+    void create(TargetTopics target) throws Exception {
+        for (String topic : target.topics()) {
+            driver.createTopic(topic, target.queues());
+            topics.add(topic);
+        }
+    }
+
+    /** Starts consuming each of the target's topics in a new consumer group; see {@link Driver#consumer}. */
+    Closeable consume(TargetTopics target, boolean fromStart, Consumer<ByteBuffer> receiver) throws Exception {
+        Closeable all = () -> {};
+        try {
+            for (String topic : target.topics()) {
+                all = both(driver.consumer(topic, fromStart, receiver), all);
+            }
+            return all;
+        } catch (Exception e) {
+            all.close();
+            throw e;
+        }
+    }
+
+    /** Returns a closeable that closes both arguments, even if closing the first fails. */
+    private static Closeable both(Closeable one, Closeable other) {
+        return () -> {
+            try (other) {
+                one.close();
+            }
+        };
+    }
+
+    /** Deletes the created topics. A failed deletion is reported but does not fail the benchmark. */
+    @Override
+    public void close() {
+        for (String topic : topics) {
+            try {
+                driver.deleteTopic(topic);
+            } catch (Exception e) {
+                printProgress("topic %s could not be deleted: %s", topic, e);
+            }
+        }
+    }
+
+    /**
+     * @param slices the measurement intervals
+     * @param latencies the latencies of the intervals that are included in the result, in nanoseconds
+     */
+    record Measured(MeasurementSeries slices, Histogram latencies) {}
+
+    /**
+     * Waits for the warm-up, then samples the running load in intervals until enough of them were free of other load.
+     */
+    Measured measure(LoadStatistics counters) {
+        warmUp();
+        return measureWarm(counters);
+    }
+
+    /** Runs the load with a sender of its own, and measures it after the warm-up. */
+    Measured measure(LoadGenerator.LoadProfile shape, LoadStatistics counters) throws Exception {
+        try (Driver.Sender sender = driver.sender()) {
+            LoadGenerator load = LoadGenerator.start(shape, List.of(sender), counters);
+            Measured measured;
+            try {
+                measured = measure(counters);
+            } finally {
+                load.stop();
+            }
+            load.requireAcknowledged();
+            return measured;
+        }
+    }
+
+    void warmUp() {
+        printProgress("warming up for %d s", timing.warmUp().toSeconds());
+        DeadlineSleeper.until(System.nanoTime() + timing.warmUp().toNanos());
+    }
+
+    /** Sends the number of messages that the load is limited to, and returns their outcomes. */
+    LoadStatistics fill(LoadGenerator.LoadProfile shape) throws Exception {
+        LoadStatistics counters = new LoadStatistics();
+        try (Driver.Sender sender = driver.sender()) {
+            LoadGenerator.start(shape, List.of(sender), counters).awaitLimit();
+        }
+        return counters;
+    }
+
+    Measured measureWarm(LoadStatistics counters) {
+        MeasurementSeries slices = new MeasurementSeries();
+        Histogram quiet = new Histogram(3);
+        Histogram all = new Histogram(3);
+        long startNanos = System.nanoTime();
+        counters.takeLatencies();
+        while (slices.quietSeconds() < timing.counted().toNanos() / 1e9 - 0.01
+                && System.nanoTime() - startNanos
+                        < timing.longest().toNanos() - timing.slice().toNanos() / 2) {
+            long doneBefore = counters.doneCount();
+            long failedBefore = counters.failedCount();
+            ResourceUsageMeter.OpenInterval stretch = meter.begin();
+            DeadlineSleeper.until(System.nanoTime() + timing.slice().toNanos());
+            MeasurementInterval slice =
+                    stretch.end(counters.doneCount() - doneBefore, counters.failedCount() - failedBefore);
+            Histogram latencies = counters.takeLatencies();
+            slices.add(slice);
+            all.add(latencies);
+            if (slice.quiet()) {
+                quiet.add(latencies);
+            }
+            printProgress(
+                    "%,12.0f/s%s%s%s",
+                    slice.rate(),
+                    latencies.getTotalCount() == 0
+                            ? ""
+                            : String.format(
+                                    Locale.ROOT,
+                                    "  p50 %,.0f us, p99 %,.0f us",
+                                    latencies.getValueAtPercentile(50) / 1e3,
+                                    latencies.getValueAtPercentile(99) / 1e3),
+                    slice.failures() == 0 ? "" : "  failed " + slice.failures(),
+                    slice.quiet()
+                            ? ""
+                            : String.format(Locale.ROOT, "  noisy: others had %.0f %%", slice.othersShare() * 100));
+        }
+        return new Measured(slices, slices.quiet() ? quiet : all);
+    }
+
+    void printProgress(String format, Object... arguments) {
+        System.err.printf(Locale.ROOT, "    " + format + "%n", arguments);
+    }
+}

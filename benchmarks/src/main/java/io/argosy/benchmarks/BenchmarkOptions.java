@@ -1,0 +1,297 @@
+package io.argosy.benchmarks;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.ServiceLoader;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+import picocli.CommandLine.Spec.Target;
+
+/** The command-line options that all benchmarks share, and the code that runs a benchmark with them. */
+final class BenchmarkOptions {
+
+    private static final String ENDPOINTS = "127.0.0.1:8081";
+
+    /** The default data directory of {@code scripts/cluster.sh}. */
+    private static final Path CLUSTER = Path.of("data");
+
+    private static final Path CLUSTER_SCRIPT = Path.of("scripts", "cluster.sh");
+
+    @Spec(Target.MIXEE)
+    @SuppressWarnings("NullAway.Init") // Set by picocli.
+    private CommandSpec command;
+
+    @Option(
+            names = {"-e", "--endpoints"},
+            paramLabel = "HOST:PORT[,...]",
+            description = "Addresses of the system to measure (default: $ARGOSY_ENDPOINTS, then the profile, then"
+                    + " 127.0.0.1:8081)")
+    private @Nullable String endpoints;
+
+    @Option(
+            names = "--profile",
+            paramLabel = "NAME",
+            description = "Profile to read connection options from; see 'argosy profile'")
+    @SuppressWarnings("UnusedVariable") // OptionDefaults reads this option through picocli.
+    private @Nullable String profile;
+
+    private @Nullable OptionDefaults defaults;
+
+    @Option(
+            names = "--driver",
+            defaultValue = "argosy",
+            description = "Client to run the benchmark with. To use a driver other than argosy, start the benchmark"
+                    + " through scripts/bench.sh (default: argosy)")
+    private String driver = "";
+
+    @Option(
+            names = {"-O", "--option"},
+            paramLabel = "NAME=VALUE",
+            description = "Driver option, such as lingerMillis=5 or consumer=push. Can be repeated")
+    private Map<String, String> options = new TreeMap<>();
+
+    @Option(
+            names = "--secret-file",
+            paramLabel = "FILE",
+            description = "File that contains the cluster secret, which the benchmark uses to create topics. Without"
+                    + " the secret, each topic is created automatically by its first message (default:"
+                    + " $ARGOSY_SECRET_FILE)")
+    private @Nullable String secretFile;
+
+    @Mixin
+    private final TlsOptions tls = new TlsOptions(option -> defaults().of(option));
+
+    @Option(names = "--user", paramLabel = "NAME", description = "User to authenticate as (default: $ARGOSY_USER)")
+    private @Nullable String user;
+
+    @Option(
+            names = "--user-secret-file",
+            paramLabel = "FILE",
+            description = "File that contains the user's secret (default: $ARGOSY_USER_SECRET_FILE)")
+    private @Nullable String userSecretFile;
+
+    @Option(
+            names = "--pids",
+            paramLabel = "DIR",
+            description = "Directory that contains a NAME.pid file for each local server. The benchmark measures the"
+                    + " CPU and memory use of these processes. If scripts/cluster.sh started the cluster in"
+                    + " ./data, that directory is the default")
+    private @Nullable Path pids;
+
+    @Option(
+            names = "--control",
+            paramLabel = "PROGRAM",
+            description = "Program that kills and restarts servers. The benchmark calls it as 'PROGRAM kill N' or"
+                    + " 'PROGRAM restart N', where N is a replica ID or 'all'. For a cluster that"
+                    + " scripts/cluster.sh started, 'bench failover' uses that script by default")
+    private @Nullable Path control;
+
+    @Option(
+            names = "--warm-up",
+            defaultValue = "10",
+            description = "Warm-up time in seconds, excluded from the results (default: 10)")
+    private double warmUpSeconds;
+
+    @Option(
+            names = "--seconds",
+            defaultValue = "20",
+            description = "Measurement time in seconds. Periods in which other processes load the machine are"
+                    + " excluded (default: 20)")
+    private double seconds;
+
+    @Option(
+            names = "--slice",
+            defaultValue = "2",
+            description =
+                    "Length of each measurement interval, in seconds. An interval is excluded from the results if other"
+                            + " processes put load on the machine during that interval (default: 2)")
+    private double sliceSeconds;
+
+    @Option(
+            names = {"-o", "--output"},
+            paramLabel = "FORMAT",
+            defaultValue = "table",
+            description = "Output format: table or json (default: table)")
+    private Format format = Format.TABLE;
+
+    @Option(names = "--results", paramLabel = "FILE", description = "Append the result to this file, as a line of JSON")
+    private @Nullable Path results;
+
+    @Option(
+            names = "--label",
+            paramLabel = "NAME=VALUE",
+            description = "Label to record in the result. Can be repeated")
+    private Map<String, String> labels = new TreeMap<>();
+
+    /** The output format. */
+    enum Format {
+        TABLE,
+        JSON
+    }
+
+    /** A benchmark that runs against a system and returns its result. */
+    interface Measurement {
+        BenchmarkResult measure(BenchmarkContext bed) throws Exception;
+    }
+
+    /** Runs the benchmark and prints its result. */
+    int run(Map<String, String> parameters, Measurement measurement) throws Exception {
+        BenchmarkDurations timing =
+                new BenchmarkDurations(duration(warmUpSeconds), duration(seconds), duration(sliceSeconds));
+        ResourceUsageMeter meter = meter();
+        try (Driver opened = open(Map.of());
+                BenchmarkContext bed = new BenchmarkContext(
+                        opened, meter, timing, Optional.ofNullable(control).map(NodeControlScript::new))) {
+            if (!meter.knowsServers()) {
+                bed.printProgress(
+                        "without --pids, the benchmark cannot identify the server processes. It therefore measures"
+                                + " neither their CPU and memory use nor other load on the machine");
+            }
+            BenchmarkResult result = measurement.measure(bed);
+            report(parameters, timing, result);
+        }
+        return 0;
+    }
+
+    /** Prints a result, and appends it to the results file if one was given. */
+    void report(Map<String, String> parameters, BenchmarkDurations timing, BenchmarkResult result) throws IOException {
+        BenchmarkResultLine line = new BenchmarkResultLine(
+                command.name(), labels, Instant.now(), driver, options, parameters, timing, result);
+        command.commandLine().getOut().print(format == Format.JSON ? line.json() + "\n" : line.table());
+        command.commandLine().getOut().flush();
+        if (results != null) {
+            BenchmarkResultFiles.append(results, line.json());
+        }
+    }
+
+    ResourceUsageMeter meter() {
+        return new ResourceUsageMeter(pids());
+    }
+
+    BenchmarkDurations timing() {
+        return new BenchmarkDurations(duration(warmUpSeconds), duration(seconds), duration(sliceSeconds));
+    }
+
+    /** Opens another driver for the system, with additional driver options. */
+    Driver open(Map<String, String> more) throws Exception {
+        Driver.Provider provider = ServiceLoader.load(Driver.Provider.class).stream()
+                .map(ServiceLoader.Provider::get)
+                .filter(each -> each.name().equals(driver))
+                .findFirst()
+                .orElseThrow(() -> usageError("no driver '" + driver + "' on the class path"));
+        try {
+            return provider.open(setup(more));
+        } catch (IllegalArgumentException e) {
+            throw usageError(String.valueOf(e.getMessage()));
+        }
+    }
+
+    /** Returns the driver's connection settings, with additional driver options. */
+    Driver.Setup setup(Map<String, String> more) {
+        Map<String, String> all = driverOptions();
+        all.putAll(more);
+        return new Driver.Setup(where(), all, Optional.ofNullable(control));
+    }
+
+    /**
+     * Fails with a usage error unless the server processes are known, which measuring their CPU and memory requires.
+     */
+    void requirePids() {
+        if (pids().isEmpty()) {
+            throw usageError(
+                    "--pids is required: pass the directory with a NAME.pid file for each server, such as the --dir of"
+                            + " scripts/cluster.sh");
+        }
+    }
+
+    /** Returns the program that kills and restarts nodes, or fails with a usage error if there is none. */
+    NodeControlScript requireControl() {
+        return Optional.ofNullable(control)
+                .or(() -> isClusterHere() ? Optional.of(CLUSTER_SCRIPT).filter(Files::isExecutable) : Optional.empty())
+                .map(NodeControlScript::new)
+                .orElseThrow(
+                        () -> usageError(
+                                "--control is required: pass a program that kills and restarts nodes, such as scripts/cluster.sh"));
+    }
+
+    /** Returns a directory on the servers' disk if that is known, and otherwise the working directory. */
+    Path serversDirectory() {
+        return pids().orElse(Path.of("."));
+    }
+
+    private Optional<Path> pids() {
+        if (pids != null && !Files.isDirectory(pids)) {
+            throw usageError("--pids: there is no directory " + pids);
+        }
+        return Optional.ofNullable(pids).or(() -> isClusterHere() ? Optional.of(CLUSTER) : Optional.empty());
+    }
+
+    private boolean isClusterHere() {
+        return driver.equals("argosy") && where().equals(ENDPOINTS) && Files.exists(CLUSTER.resolve("cluster.env"));
+    }
+
+    private ParameterException usageError(String message) {
+        return new ParameterException(command.commandLine(), message);
+    }
+
+    /** Returns the endpoints that clients connect to. */
+    String where() {
+        return given(endpoints, "endpoints").orElse(ENDPOINTS);
+    }
+
+    /**
+     * Resolves an option as other commands do: from this command, then from the options before {@code bench}, then from
+     * the defaults.
+     */
+    private Optional<String> given(@Nullable String here, String option) {
+        return Optional.ofNullable(here)
+                .or(() -> OptionDefaults.given(command, option))
+                .or(() -> defaults().of(option))
+                .filter(text -> !text.isBlank());
+    }
+
+    /**
+     * Returns the option defaults. They are read once, so that a profile change cannot switch clusters during a run.
+     */
+    private OptionDefaults defaults() {
+        if (defaults == null) {
+            defaults = OptionDefaults.ofCommand(command);
+        }
+        return defaults;
+    }
+
+    private Map<String, String> driverOptions() {
+        Map<String, String> all = new LinkedHashMap<>(options);
+        if (driver.equals("argosy")) {
+            tls.problem().ifPresent(problem -> {
+                throw usageError(problem);
+            });
+            given(secretFile, "secret-file").ifPresent(file -> all.put("secretFile", file));
+            given(user, "user").ifPresent(name -> all.put("user", name));
+            given(userSecretFile, "user-secret-file").ifPresent(file -> all.put("userSecretFile", file));
+            all.put("tls", Boolean.toString(tls.isOn()));
+            all.put("tlsInsecure", Boolean.toString(tls.isInsecure()));
+            tls.authority().ifPresent(file -> all.put("tlsAuthority", file.toString()));
+            tls.certificate().ifPresent(files -> {
+                all.put("tlsCertificate", files.certificateChain().toString());
+                all.put("tlsKey", files.key().toString());
+            });
+        }
+        return all;
+    }
+
+    private static Duration duration(double seconds) {
+        return Duration.ofNanos((long) (seconds * 1e9));
+    }
+}

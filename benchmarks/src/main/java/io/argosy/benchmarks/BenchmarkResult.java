@@ -1,0 +1,84 @@
+package io.argosy.benchmarks;
+
+import java.nio.ByteBuffer;
+import java.util.Base64;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import org.HdrHistogram.Histogram;
+
+/** The metrics of one benchmark run, keyed by names that include the unit. */
+final class BenchmarkResult {
+
+    final Map<String, Double> figures = new LinkedHashMap<>();
+    private Optional<Histogram> histogram = Optional.empty();
+    private Optional<MeasurementSeries> slices = Optional.empty();
+
+    BenchmarkResult with(String figure, double value) {
+        figures.put(figure, value);
+        return this;
+    }
+
+    /** Adds the throughput, CPU use and failures of the measurement intervals. */
+    BenchmarkResult with(MeasurementSeries measured, int bodyBytes) {
+        slices = Optional.of(measured);
+        MeasurementInterval total = measured.total();
+        with("messagesPerSecond", total.rate());
+        with("megabytesPerSecond", total.rate() * bodyBytes / 1e6);
+        double[] rates = measured.counted().stream()
+                .mapToDouble(MeasurementInterval::rate)
+                .sorted()
+                .toArray();
+        with("slowestSlicePerSecond", rates[0]);
+        with("fastestSlicePerSecond", rates[rates.length - 1]);
+        boolean serversKnown = !total.servers().isEmpty();
+        if (total.messages() > 0) {
+            if (serversKnown) {
+                with("cpuSecondsPerMillion", (total.client() + total.serversTotal()) * 1e6 / total.messages());
+            }
+            with("clientCpuSecondsPerMillion", total.client() * 1e6 / total.messages());
+        }
+        with("clientCores", total.client() / total.seconds());
+        if (serversKnown) {
+            with("serverCores", total.serversTotal() / total.seconds());
+        }
+        total.servers().forEach((name, used) -> with("cores." + name, used / total.seconds()));
+        with("othersCores", (total.others() + total.stolen()) / total.seconds());
+        with("countedSeconds", total.seconds());
+        return with("failures", (double) measured.failures());
+    }
+
+    /** Adds latency percentiles from a histogram in nanoseconds. */
+    BenchmarkResult with(Histogram nanos) {
+        histogram = Optional.of(nanos);
+        with("p50Micros", nanos.getValueAtPercentile(50) / 1e3);
+        with("p90Micros", nanos.getValueAtPercentile(90) / 1e3);
+        with("p99Micros", nanos.getValueAtPercentile(99) / 1e3);
+        with("p999Micros", nanos.getValueAtPercentile(99.9) / 1e3);
+        return with("maxMicros", nanos.getMaxValue() / 1e3);
+    }
+
+    BenchmarkResult withMemory(Map<String, Double> residentMebibytes) {
+        residentMebibytes.forEach((name, mebibytes) -> with("residentMiB." + name, mebibytes));
+        residentMebibytes.values().stream().reduce(Double::sum).ifPresent(sum -> with("residentMiB", sum));
+        return this;
+    }
+
+    /** Adds the largest resident memory of any server, or 0 if the servers are unknown. */
+    BenchmarkResult withLargest(String figure, Map<String, Double> residentMebibytes) {
+        return with(figure, residentMebibytes.values().stream().reduce(0.0, Math::max));
+    }
+
+    Optional<MeasurementSeries> slices() {
+        return slices;
+    }
+
+    /** Returns the latency histogram in HdrHistogram's compressed form, encoded as Base64. */
+    Optional<String> encodedHistogram() {
+        return histogram.map(nanos -> {
+            ByteBuffer buffer = ByteBuffer.allocate(nanos.getNeededByteBufferCapacity());
+            int length = nanos.encodeIntoCompressedByteBuffer(buffer);
+            return Base64.getEncoder().encodeToString(java.util.Arrays.copyOf(buffer.array(), length));
+        });
+    }
+}

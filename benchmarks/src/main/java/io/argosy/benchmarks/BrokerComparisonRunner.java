@@ -1,0 +1,313 @@
+package io.argosy.benchmarks;
+
+import static io.argosy.benchmarks.ComparisonResultLine.ARGOSY;
+import static io.argosy.benchmarks.ComparisonResultLine.BASELINE;
+import static io.argosy.benchmarks.ComparisonResultLine.FEW_QUEUES;
+import static io.argosy.benchmarks.ComparisonResultLine.KAFKA;
+import static io.argosy.benchmarks.ComparisonResultLine.MACHINE;
+import static io.argosy.benchmarks.ComparisonResultLine.ROCKETMQ;
+
+import io.argosy.benchmarks.ComparisonResultLine.Kind;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.Callable;
+
+/**
+ * The published comparison: warms each system up, then measures the systems in turn in short runs.
+ *
+ * <p>Every result is recorded at once. A failure is recorded too, and affects only one system in one row. The benchmark
+ * page describes the workloads and settings in prose, so change it together with this class.
+ */
+final class BrokerComparisonRunner {
+
+    /** Groups of rows that can be run separately, in the order in which they run. */
+    enum Part {
+        THROUGHPUT,
+        LATENCY,
+        REMOTING,
+        QUEUES
+    }
+
+    /** Stores a line of the result file. */
+    interface Recorder {
+        void record(
+                Kind kind,
+                ComparisonRow row,
+                String system,
+                int round,
+                Map<String, Double> figures,
+                Map<String, String> details)
+                throws IOException;
+    }
+
+    /** @param scale the factor for all durations and for the backlog size; below 1 only for trial runs */
+    record Settings(int rounds, double scale) {}
+
+    /** A workload on a system, under the name that the results use. */
+    private record Candidate(String name, ComparedSystem system, Workload workload, WarmUpPolicy warmUp) {}
+
+    private interface Task {
+        void run(Candidate candidate, int round) throws Exception;
+    }
+
+    private static final int FAILURES_MAX = 2;
+    private static final long BACKLOG_MESSAGES = 1_000_000;
+
+    private static final WarmUpPolicy ARGOSY_START = WarmUpPolicy.ofSeconds(80, 120);
+    private static final WarmUpPolicy KAFKA_START = WarmUpPolicy.ofSeconds(180, 220);
+    /** The warm-up for a system that is already warm from another workload. */
+    private static final WarmUpPolicy NEXT_WORKLOAD = WarmUpPolicy.ofSeconds(20, 30);
+
+    private static final Map<String, String> ARGOSY_BATCHING = Map.of("lingerMillis", "5");
+    private static final Map<String, String> KAFKA_BATCHING =
+            Map.of("lingerMillis", "20", "batchBytes", "262144", "assign", "true", "receiveBufferBytes", "-1");
+
+    private final Map<String, ComparedSystem> systems;
+    private final Callable<Double> diskMegabytesPerSecond;
+    private final Settings settings;
+    private final Recorder recorder;
+
+    /** @param systems the systems, keyed by the names in {@link ComparisonResultLine}; the baseline is optional */
+    BrokerComparisonRunner(
+            Map<String, ComparedSystem> systems,
+            Callable<Double> diskMegabytesPerSecond,
+            Settings settings,
+            Recorder recorder) {
+        this.systems = Map.copyOf(systems);
+        this.diskMegabytesPerSecond = diskMegabytesPerSecond;
+        this.settings = settings;
+        this.recorder = recorder;
+    }
+
+    /** Stops each system once no remaining part needs it. The caller stops Argosy. */
+    void run(List<Part> parts) throws IOException, InterruptedException {
+        if (parts.contains(Part.THROUGHPUT)) {
+            throughput();
+        }
+        if (parts.contains(Part.LATENCY)) {
+            latency();
+        }
+        stop(ComparisonRow.LATENCY, KAFKA);
+        stop(ComparisonRow.LATENCY, BASELINE);
+        if (parts.contains(Part.REMOTING)) {
+            singleSends();
+        }
+        stop(ComparisonRow.SINGLE_SENDS, ROCKETMQ);
+        if (parts.contains(Part.QUEUES)) {
+            manyQueues();
+        }
+    }
+
+    private void throughput() throws IOException, InterruptedException {
+        ComparisonRow row = ComparisonRow.THROUGHPUT_1K;
+        alternate(row, List.of(batched(ARGOSY), batched(KAFKA)), (candidate, round) -> {
+            warmUp(row, candidate);
+            if (round > 0 && candidate.name.equals(ARGOSY)) {
+                measureDisk(round);
+            }
+            produce(row, candidate, round, 10);
+        });
+        List<Candidate> small = new ArrayList<>();
+        for (String name : List.of(ARGOSY, KAFKA)) {
+            small.add(new Candidate(name, system(name), batched(name).workload.withBodyBytes(100), NEXT_WORKLOAD));
+        }
+        alternate(ComparisonRow.THROUGHPUT_100, small, (candidate, round) -> {
+            warmUp(ComparisonRow.THROUGHPUT_100, batched(candidate.name));
+            produce(ComparisonRow.THROUGHPUT_100, candidate, round, 8);
+        });
+    }
+
+    /** The 1 KiB throughput workload, which is also the first warm-up after a system starts. */
+    private Candidate batched(String name) {
+        return name.equals(KAFKA)
+                ? new Candidate(name, system(name), Workload.of(KAFKA, KAFKA_BATCHING, "batched", 64), KAFKA_START)
+                : new Candidate(name, system(name), Workload.of(ARGOSY, ARGOSY_BATCHING, "batched", 64), ARGOSY_START);
+    }
+
+    private void latency() throws IOException, InterruptedException {
+        List<Candidate> candidates = new ArrayList<>();
+        // Kafka is first, so that its throughput topic is deleted before the baseline needs disk space.
+        for (String name : List.of(KAFKA, ARGOSY, BASELINE)) {
+            if (systems.containsKey(name)) {
+                // These are the clients' default linger times. Kafka's p99 at this rate is higher without lingering.
+                Map<String, String> options = Map.of("lingerMillis", name.equals(KAFKA) ? "5" : "1");
+                Workload paced = Workload.of(batched(name).workload.driver(), options, "paced", 4)
+                        .withRate(2000);
+                candidates.add(new Candidate(name, system(name), paced, NEXT_WORKLOAD));
+            }
+        }
+        alternate(ComparisonRow.LATENCY, candidates, (candidate, round) -> {
+            Candidate batched = batched(candidate.name);
+            warmUp(ComparisonRow.LATENCY, batched);
+            if (round == 0) {
+                candidate.system.run(LoadWorkerRequest.deleteTopic(batched.workload));
+                candidate.system.settle();
+            }
+            produce(ComparisonRow.LATENCY, candidate, round, 6);
+            drain(
+                    candidate,
+                    Workload.of(batched.workload.driver(), batched.workload.options(), "backlog" + round, 4),
+                    round);
+        });
+    }
+
+    /** Each round writes its own backlog, so that the first read is not served by what an earlier read cached. */
+    private void drain(Candidate paced, Workload backlog, int round) throws IOException, InterruptedException {
+        ComparedSystem system = paced.system;
+        system.run(LoadWorkerRequest.fill(backlog, (long) (BACKLOG_MESSAGES * settings.scale)));
+        system.settle();
+        measure(ComparisonRow.DRAIN, paced, round, LoadWorkerRequest.drain(backlog));
+        measure(
+                ComparisonRow.LATENCY_DURING_DRAIN,
+                paced,
+                round,
+                LoadWorkerRequest.produceDuringDrain(paced.workload, scaled(1), scaled(5)));
+        system.run(LoadWorkerRequest.deleteTopic(backlog));
+        system.settle();
+    }
+
+    private void singleSends() throws IOException, InterruptedException {
+        Workload single =
+                Workload.of(ROCKETMQ, Map.of("mode", "async"), "single", 8).withConcurrency(2, 1024);
+        alternate(
+                ComparisonRow.SINGLE_SENDS,
+                List.of(
+                        new Candidate(ARGOSY, system(ARGOSY), single, WarmUpPolicy.ofSeconds(60, 90)),
+                        new Candidate(ROCKETMQ, system(ROCKETMQ), single, WarmUpPolicy.ofSeconds(130, 160))),
+                (candidate, round) -> produce(ComparisonRow.SINGLE_SENDS, candidate, round, 8));
+    }
+
+    private void manyQueues() throws IOException, InterruptedException {
+        Workload many = Workload.of(ARGOSY, ARGOSY_BATCHING, "many", 50_000).toEveryQueue();
+        Workload few = Workload.of(ARGOSY, ARGOSY_BATCHING, "few", 8).toEveryQueue();
+        alternate(
+                ComparisonRow.MANY_QUEUES,
+                List.of(
+                        new Candidate(ARGOSY, system(ARGOSY), many, WarmUpPolicy.ofSeconds(30, 45)),
+                        new Candidate(FEW_QUEUES, system(ARGOSY), few, WarmUpPolicy.ofSeconds(10, 15))),
+                (candidate, round) -> {
+                    warmUp(ComparisonRow.MANY_QUEUES, batched(ARGOSY));
+                    produce(ComparisonRow.MANY_QUEUES, candidate, round, 8);
+                });
+    }
+
+    /** Runs the task for each candidate in turn, in every round. Round 0 is for warming up and has no results. */
+    private void alternate(ComparisonRow row, List<Candidate> candidates, Task task)
+            throws IOException, InterruptedException {
+        Map<String, Integer> failures = new HashMap<>();
+        for (int round = 0; round <= settings.rounds; round++) {
+            for (Candidate candidate : candidates) {
+                if (failures.getOrDefault(candidate.name, 0) >= FAILURES_MAX) {
+                    continue;
+                }
+                try {
+                    task.run(candidate, round);
+                } catch (InterruptedException e) {
+                    throw e;
+                } catch (Exception e) {
+                    recordFailure(row, candidate.name, round, e);
+                    failures.merge(candidate.name, 1, Integer::sum);
+                }
+            }
+        }
+        // The next row gets a new cluster instead of one that may be broken.
+        for (Candidate candidate : candidates) {
+            if (failures.getOrDefault(candidate.name, 0) >= FAILURES_MAX) {
+                stop(row, candidate.name.equals(FEW_QUEUES) ? ARGOSY : candidate.name);
+            }
+        }
+    }
+
+    private void produce(ComparisonRow row, Candidate candidate, int round, double seconds)
+            throws IOException, InterruptedException {
+        warmUp(row, candidate);
+        if (round > 0) {
+            double leadIn = candidate.workload.ratePerSecond() > 0 ? 1 : 2;
+            measure(
+                    row,
+                    candidate,
+                    round,
+                    LoadWorkerRequest.produce(candidate.workload, scaled(leadIn), scaled(seconds)));
+        }
+    }
+
+    private void measure(ComparisonRow row, Candidate candidate, int round, LoadWorkerRequest request)
+            throws IOException, InterruptedException {
+        Map<String, Double> figures = new HashMap<>(candidate.system.run(request));
+        double deferredSeconds = candidate.system.settle();
+        figures.put(
+                ComparisonMetricNames.DEFERRED_CPU,
+                deferredSeconds * 1e6 / Objects.requireNonNull(figures.get(ComparisonMetricNames.MESSAGES)));
+        if (round > 0) {
+            recorder.record(Kind.ROUND, row, candidate.name, round, figures, Map.of());
+        }
+    }
+
+    /** Does nothing if the running processes are already warm for the workload. */
+    private void warmUp(ComparisonRow row, Candidate candidate) throws IOException, InterruptedException {
+        if (candidate.system.isWarm(candidate.workload)) {
+            return;
+        }
+        candidate.system.run(LoadWorkerRequest.connect(candidate.workload));
+        WarmUpPolicy warmUp = candidate.warmUp.scaled(settings.scale);
+        LoadWorkerRequest step =
+                LoadWorkerRequest.produce(candidate.workload, 0, Math.max(1, scaled(WarmUpPolicy.STEP_SECONDS)));
+        List<Double> cpu = new ArrayList<>();
+        while (!warmUp.isOver(cpu)) {
+            cpu.add(Objects.requireNonNull(candidate.system.run(step).get(ComparisonMetricNames.CPU)));
+        }
+        candidate.system.settle();
+        candidate.system.markWarm(candidate.workload);
+        recorder.record(
+                Kind.WARM_UP,
+                row,
+                candidate.name,
+                0,
+                Map.of(
+                        ComparisonMetricNames.SECONDS,
+                        cpu.size() * step.seconds(),
+                        ComparisonMetricNames.STABLE,
+                        WarmUpPolicy.isStable(cpu) ? 1.0 : 0),
+                Map.of(
+                        ComparisonMetricNames.CPU,
+                        cpu.stream()
+                                .map(each -> Math.round(each * 100) / 100.0)
+                                .toList()
+                                .toString()));
+    }
+
+    private void measureDisk(int round) throws IOException {
+        try {
+            Map<String, Double> figures = Map.of(ComparisonMetricNames.DISK, diskMegabytesPerSecond.call());
+            recorder.record(Kind.ROUND, ComparisonRow.DISK, MACHINE, round, figures, Map.of());
+        } catch (Exception e) {
+            recordFailure(ComparisonRow.DISK, MACHINE, round, e);
+        }
+    }
+
+    private void stop(ComparisonRow row, String name) throws IOException, InterruptedException {
+        try {
+            if (systems.containsKey(name)) {
+                system(name).stop();
+            }
+        } catch (IOException e) {
+            recordFailure(row, name, 0, e);
+        }
+    }
+
+    private void recordFailure(ComparisonRow row, String name, int round, Exception failure) throws IOException {
+        recorder.record(Kind.FAILURE, row, name, round, Map.of(), Map.of("reason", failure.toString()));
+    }
+
+    private ComparedSystem system(String name) {
+        return Objects.requireNonNull(systems.get(name), name);
+    }
+
+    private double scaled(double seconds) {
+        return seconds * settings.scale;
+    }
+}

@@ -1,0 +1,35 @@
+package io.argosy.benchmarks;
+
+/** The names of the metrics in a comparison's result file. */
+final class ComparisonMetricNames {
+
+    /** Messages that were acknowledged, or received, per second of measured time. */
+    static final String RATE = "messagesPerSecond";
+    /** CPU time of the client and all servers per message. */
+    static final String CPU = "cpuMicrosPerMessage";
+    /** The client's part of {@link #CPU}. */
+    static final String CLIENT_CPU = "clientCpuMicrosPerMessage";
+    /** CPU time that the servers used between the end of a run and the start of the next one, per message. */
+    static final String DEFERRED_CPU = "deferredCpuMicrosPerMessage";
+
+    static final String P50 = "p50Millis";
+    static final String P99 = "p99Millis";
+    /** Messages of the whole run, including its lead-in. */
+    static final String MESSAGES = "messages";
+    /** Sends of the whole run that failed or timed out. */
+    static final String FAILURES = "failures";
+    /** Messages per second that the consumer read during a latency measurement. */
+    static final String DRAIN_RATE = "drainPerSecond";
+    /** Share of the machine's CPU time that was idle while disk I/O was outstanding. */
+    static final String IO_WAIT = "ioWaitPercent";
+    /** Share of the machine that other processes, including the idle systems, and other virtual machines used. */
+    static final String OTHERS = "othersPercent";
+
+    static final String SECONDS = "seconds";
+    /** 1 if the CPU time per message had stopped falling at the end of a warm-up, otherwise 0. */
+    static final String STABLE = "stable";
+    /** Write throughput of each of three concurrent writers. */
+    static final String DISK = "megabytesPerSecond";
+
+    private ComparisonMetricNames() {}
+}

@@ -1,0 +1,165 @@
+package io.argosy.benchmarks;
+
+import io.argosy.client.ArgosyClient;
+import io.argosy.client.ArgosyException;
+import io.argosy.client.Message;
+import io.argosy.client.Producer;
+import io.argosy.client.PullConsumer;
+import io.argosy.client.ReceivedMessage;
+import io.argosy.client.SendListener;
+import io.argosy.client.SendReceipt;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.BitSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.IntFunction;
+import org.HdrHistogram.Histogram;
+
+/** Measures the time from a delayed message's due time to its arrival at a consumer in the same process. */
+final class DelayedMessageBenchmark {
+
+    /** A conservative estimate of the send rate, used to schedule the first due time after all messages are stored. */
+    private static final int FILLED_PER_SECOND = 15_000;
+
+    private static final Duration MONTH = Duration.ofDays(30);
+    private static final Duration RECEIVE_TIMEOUT = Duration.ofMinutes(2);
+
+    /**
+     * The workload of the benchmark.
+     *
+     * @param rate the number of messages that become due per second
+     * @param waiting the number of background messages that are due in a month
+     * @param half the number of background half messages, whose transactions never end
+     */
+    record DelayWorkload(int rate, int dueSeconds, int sizeBytes, int waiting, int half) {}
+
+    private final BenchmarkContext bed;
+    private final Driver.Setup setup;
+    private final AtomicLong failures = new AtomicLong();
+
+    DelayedMessageBenchmark(BenchmarkContext bed, Driver.Setup setup) {
+        this.bed = bed;
+        this.setup = setup;
+    }
+
+    BenchmarkResult run(DelayWorkload shape) {
+        String topic = "bench-delay-" + Long.toString(System.currentTimeMillis(), 36);
+        BenchmarkResult result = new BenchmarkResult();
+        try (ArgosyClient client = ArgosyDriver.client(setup).build();
+                Producer producer = client.producer().build()) {
+            Instant month = Instant.now().plus(MONTH);
+            result.with("waitingPerSecond", fill(shape.waiting, i -> later(producer, topic, shape, i, month)));
+            result.with("halfPerSecond", fill(shape.half, i -> half(producer, topic, shape, i)));
+            producer.send(Message.of(topic, new byte[shape.sizeBytes])); // The first message auto-creates the topic.
+            try (PullConsumer consumer = client.pullConsumer("bench-delay").build()) {
+                client.queues(topic).forEach(queue -> consumer.assign(queue, consumer.endOffset(queue)));
+                measure(producer, consumer, topic, shape, result);
+            }
+        }
+        return result.with("failures", (double) failures.get())
+                .withMemory(bed.meter().residentMebibytes());
+    }
+
+    /** Sends the given number of messages, and returns the rate in messages per second. */
+    private double fill(int count, IntFunction<CompletableFuture<?>> send) {
+        if (count == 0) {
+            return 0;
+        }
+        long begun = System.nanoTime();
+        CompletableFuture<?>[] under = new CompletableFuture<?>[Math.min(count, 8192)];
+        for (int i = 0; i < count; i++) {
+            CompletableFuture<?> before = under[i % under.length];
+            if (before != null) {
+                before.join();
+            }
+            under[i % under.length] = send.apply(i).exceptionally(failure -> {
+                failed(failure);
+                return null;
+            });
+        }
+        CompletableFuture.allOf(under).join();
+        double rate = count / ((System.nanoTime() - begun) / 1e9);
+        bed.printProgress("%,d messages stored, %,.0f/s", count, rate);
+        return rate;
+    }
+
+    private void failed(Throwable failure) {
+        if (failures.incrementAndGet() == 1) {
+            bed.printProgress("first failure: %s", failure);
+        }
+    }
+
+    private static byte[] body(DelayWorkload shape, int number, Instant due) {
+        return ByteBuffer.allocate(Math.max(16, shape.sizeBytes))
+                .putLong(due.toEpochMilli())
+                .putLong(number)
+                .array();
+    }
+
+    private static CompletableFuture<?> later(
+            Producer producer, String topic, DelayWorkload shape, int number, Instant due) {
+        return producer.sendAsync(
+                Message.builder(topic, body(shape, number, due)).deliverAt(due).build());
+    }
+
+    private static CompletableFuture<?> half(Producer producer, String topic, DelayWorkload shape, int number) {
+        return producer.sendInTransactionAsync(Message.of(topic, body(shape, number, Instant.EPOCH)));
+    }
+
+    private void measure(
+            Producer producer, PullConsumer consumer, String topic, DelayWorkload shape, BenchmarkResult result) {
+        int count = shape.rate * shape.dueSeconds;
+        Instant first = Instant.now().truncatedTo(ChronoUnit.MILLIS).plusSeconds(10 + count / FILLED_PER_SECOND);
+        long begun = System.nanoTime();
+        SendListener told = new SendListener() {
+            @Override
+            public void stored(SendReceipt receipt) {}
+
+            @Override
+            public void failed(ArgosyException failure) {
+                DelayedMessageBenchmark.this.failed(failure);
+            }
+        };
+        for (int i = 0; i < count; i++) {
+            Instant due = first.plusMillis(i * 1000L / shape.rate);
+            producer.sendAsync(
+                    Message.builder(topic, body(shape, i, due)).deliverAt(due).build(), told);
+        }
+        producer.flush();
+        double rate = count / ((System.nanoTime() - begun) / 1e9);
+        result.with("filledPerSecond", rate);
+        long leftMillis = Duration.between(Instant.now(), first).toMillis();
+        bed.printProgress("%,d messages stored, %,.0f/s; the first is due in %,d ms", count, rate, leftMillis);
+        if (leftMillis < 0) {
+            bed.printProgress("filling took too long: some were due before they were stored; choose a lower --rate");
+        }
+        receive(consumer, count, first.plusSeconds(shape.dueSeconds).plus(RECEIVE_TIMEOUT), result);
+    }
+
+    private static void receive(PullConsumer consumer, int count, Instant until, BenchmarkResult result) {
+        Histogram lateNanos = new Histogram(3);
+        BitSet seen = new BitSet(count);
+        long early = 0;
+        long twice = 0;
+        while (seen.cardinality() < count && Instant.now().isBefore(until)) {
+            for (ReceivedMessage message : consumer.poll(Duration.ofSeconds(1))) {
+                ByteBuffer body = message.bodyBuffer();
+                long dueMillis = body.getLong(body.position());
+                int number = (int) body.getLong(body.position() + 8);
+                long late = Duration.between(Instant.ofEpochMilli(dueMillis), Instant.now())
+                        .toNanos();
+                early += late < 0 ? 1 : 0;
+                twice += seen.get(number) ? 1 : 0;
+                seen.set(number);
+                lateNanos.recordValue(Math.max(0, late));
+            }
+        }
+        result.with(lateNanos)
+                .with("early", (double) early)
+                .with("twice", (double) twice)
+                .with("missing", (double) count - seen.cardinality());
+    }
+}

@@ -1,0 +1,59 @@
+package io.argosy.benchmarks;
+
+import io.argosy.benchmarks.Driver.Sender;
+import java.io.Closeable;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.function.Consumer;
+
+/** Measures the time from a message's scheduled send to its arrival at a consumer in the same process. */
+final class EndToEndLatencyBenchmark {
+
+    private static final double ATTACH_SECONDS_MAX = 60;
+
+    private final BenchmarkContext bed;
+
+    EndToEndLatencyBenchmark(BenchmarkContext bed) {
+        this.bed = bed;
+    }
+
+    /**
+     * Returns the body of the message that creates the topic. It has a timestamp like all others, because some
+     * consumers receive it.
+     */
+    private static byte[] first(int bodyBytes) {
+        return ByteBuffer.allocate(bodyBytes).putLong(System.nanoTime()).array();
+    }
+
+    BenchmarkResult run(LoadGenerator.LoadProfile shape) throws Exception {
+        bed.create(shape.target());
+        LoadStatistics sent = new LoadStatistics();
+        LoadStatistics received = new LoadStatistics();
+        Consumer<ByteBuffer> receiver = body -> received.doneSince(body.getLong(body.position()));
+        try (Sender sender = bed.driver().sender()) {
+            // If the driver cannot create topics, this message auto-creates them before the consumers start.
+            for (String topic : shape.target().topics()) {
+                sender.sendAndWait(topic, first(shape.bodyBytes()));
+            }
+            Closeable consumer = bed.consume(shape.target(), false, receiver);
+            LoadGenerator load = LoadGenerator.start(shape.withStamps(), List.of(sender), sent);
+            try {
+                // A consumer group can take seconds to form, and the resulting delays must fall into the warm-up.
+                double deadline = System.nanoTime() + ATTACH_SECONDS_MAX * 1e9;
+                while (received.doneCount() == 0 && System.nanoTime() < deadline) {
+                    DeadlineSleeper.seconds(0.1);
+                }
+                BenchmarkContext.Measured measured = bed.measure(received);
+                BenchmarkResult result = new BenchmarkResult()
+                        .with(measured.slices(), shape.bodyBytes())
+                        .with(measured.latencies());
+                result.with("failures", (double) sent.failedCount());
+                sent.firstFailure().ifPresent(failure -> bed.printProgress("first failure: %s", failure));
+                return result.withMemory(bed.meter().residentMebibytes());
+            } finally {
+                load.stop();
+                consumer.close();
+            }
+        }
+    }
+}

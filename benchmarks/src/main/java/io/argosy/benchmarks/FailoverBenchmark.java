@@ -1,0 +1,147 @@
+package io.argosy.benchmarks;
+
+import io.argosy.benchmarks.Driver.Sender;
+import java.io.Closeable;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Kills the leader while a producer sends one message at a time and retries each until it is acknowledged. Reports the
+ * longest gap between acknowledgments, and reads the topic back to count lost and duplicated messages. SIGKILL leaves
+ * the page cache intact, so this tests availability and not power loss.
+ */
+final class FailoverBenchmark {
+
+    private static final int BODY_BYTES = 32;
+    private static final double CALM_SECONDS = 6;
+    /** An outage is over once acknowledgments have arrived for this many consecutive seconds. */
+    private static final int GOOD_SECONDS = 5;
+
+    private static final double OUTAGE_SECONDS_MAX = 120;
+    private static final double REJOIN_SECONDS = 15;
+    private static final Duration SILENCE_MAX = Duration.ofSeconds(8);
+    private static final double FIRST_MESSAGE_SECONDS_MAX = 60;
+    private static final double READ_BACK_SECONDS_MAX = 180;
+
+    private final BenchmarkContext bed;
+    private final NodeControlScript control;
+    private final AckGapTracker gaps = new AckGapTracker();
+    private final BitSet acknowledged = new BitSet();
+    private final AtomicLong errors = new AtomicLong();
+    private volatile boolean over;
+
+    FailoverBenchmark(BenchmarkContext bed, NodeControlScript control) {
+        this.bed = bed;
+        this.control = control;
+    }
+
+    BenchmarkResult run(TargetTopics target, int kills) throws Exception {
+        bed.create(target);
+        String topic = target.topic(0);
+        List<Double> gapsMillis = new ArrayList<>();
+        try (Sender sender = bed.driver().sender()) {
+            Thread sending = new Thread(() -> send(sender, topic), "bench-sender");
+            sending.setDaemon(true);
+            sending.start();
+            awaitAcknowledgements(bed.timing().warmUp().toMillis() / 1e3);
+            for (int kill = 1; kill <= kills; kill++) {
+                awaitAcknowledgements(CALM_SECONDS);
+                int leader = bed.driver().leader(topic);
+                gaps.reset();
+                control.run("kill", Integer.toString(leader));
+                awaitAcknowledgements(GOOD_SECONDS);
+                double millis = gaps.longestNanos() / 1e6;
+                gapsMillis.add(millis);
+                bed.printProgress("kill %d: node %d, longest gap %,.0f ms", kill, leader, millis);
+                control.run("restart", Integer.toString(leader));
+                DeadlineSleeper.seconds(REJOIN_SECONDS);
+            }
+            over = true;
+            sending.join(Duration.ofSeconds((long) OUTAGE_SECONDS_MAX).toMillis());
+        }
+        MedianAndRange summary = MedianAndRange.of(gapsMillis);
+        BenchmarkResult result = new BenchmarkResult().with("gapMedianMillis", summary.median());
+        result.with("gapMinMillis", summary.min()).with("gapMaxMillis", summary.max());
+        result.with("kills", kills);
+        result.with("errors", errors.doubleValue());
+        readBack(result, topic);
+        return result;
+    }
+
+    private void send(Sender sender, String topic) {
+        for (int number = 0; !over; number++) {
+            byte[] body = new byte[BODY_BYTES];
+            ByteBuffer.wrap(body).putLong(number);
+            while (!over && !sent(sender, topic, body)) {
+                DeadlineSleeper.seconds(0.005);
+            }
+            if (over) {
+                return;
+            }
+            gaps.acknowledged(System.nanoTime());
+            synchronized (acknowledged) {
+                acknowledged.set(number);
+            }
+        }
+    }
+
+    private boolean sent(Sender sender, String topic, byte[] body) {
+        try {
+            sender.sendAndWait(topic, body);
+            return true;
+        } catch (Exception e) {
+            if (errors.getAndIncrement() == 0) {
+                bed.printProgress("first error: %s", e);
+            }
+            return false;
+        }
+    }
+
+    /** Waits until acknowledgments have arrived in each of the given number of consecutive seconds. */
+    private void awaitAcknowledgements(double seconds) {
+        long startNanos = System.nanoTime();
+        int good = 0;
+        while (good < seconds) {
+            long before = gaps.count();
+            DeadlineSleeper.seconds(1);
+            good = gaps.count() > before ? good + 1 : 0;
+            if (System.nanoTime() - startNanos > OUTAGE_SECONDS_MAX * 1e9) {
+                throw new IllegalStateException("no acknowledgements for " + OUTAGE_SECONDS_MAX + " s");
+            }
+        }
+    }
+
+    private void readBack(BenchmarkResult result, String topic) throws Exception {
+        Map<Long, Integer> seen = new ConcurrentHashMap<>();
+        AtomicLong lastNanos = new AtomicLong(System.nanoTime());
+        bed.printProgress("reading back");
+        Closeable consumer = bed.driver().consumer(topic, true, body -> {
+            seen.merge(body.getLong(body.position()), 1, Integer::sum);
+            lastNanos.set(System.nanoTime());
+        });
+        try {
+            double silence = 0;
+            long startNanos = System.nanoTime();
+            while (silence < (seen.isEmpty() ? FIRST_MESSAGE_SECONDS_MAX : SILENCE_MAX.toSeconds())
+                    && System.nanoTime() - startNanos < READ_BACK_SECONDS_MAX * 1e9) {
+                DeadlineSleeper.seconds(0.5);
+                silence = (System.nanoTime() - lastNanos.get()) / 1e9;
+            }
+        } finally {
+            consumer.close();
+        }
+        long lost = acknowledged.stream()
+                .filter(number -> !seen.containsKey((long) number))
+                .count();
+        long duplicated = seen.values().stream().filter(times -> times > 1).count();
+        result.with("acknowledged", (double) acknowledged.cardinality());
+        result.with("lost", (double) lost);
+        result.with("duplicated", (double) duplicated);
+    }
+}

@@ -1,0 +1,244 @@
+package io.argosy.benchmarks;
+
+import io.argosy.benchmarks.Driver.Completion;
+import io.argosy.benchmarks.Driver.Sender;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
+
+/** Sends messages to a system from background threads until it is stopped or reaches its message limit. */
+final class LoadGenerator {
+
+    private static final int BODIES = 64;
+    private static final Duration END_MAX = Duration.ofSeconds(60);
+    /**
+     * Messages scheduled within this interval are sent together and slightly late, because sleeping costs more than
+     * sending.
+     */
+    private static final long TOGETHER_NANOS = 250_000;
+
+    /**
+     * The parameters of the load.
+     *
+     * @param ratePerSecond the send rate, or 0 for maximum speed
+     * @param threads the number of sending threads, which share the rate equally
+     * @param inFlight the maximum number of unacknowledged messages, or 0 for the client's own limit
+     * @param stamped whether each body starts with its scheduled send time
+     * @param limit the total number of messages, or 0 for no limit
+     */
+    record LoadProfile(
+            TargetTopics target,
+            int bodyBytes,
+            double ratePerSecond,
+            int threads,
+            int inFlight,
+            boolean stamped,
+            long limit) {
+
+        static LoadProfile unthrottled(TargetTopics target, int bodyBytes, int threads, int inFlight) {
+            return new LoadProfile(target, bodyBytes, 0, threads, inFlight, false, 0);
+        }
+
+        static LoadProfile paced(TargetTopics target, int bodyBytes, double ratePerSecond) {
+            return new LoadProfile(target, bodyBytes, ratePerSecond, 1, 0, false, 0);
+        }
+
+        LoadProfile withStamps() {
+            return new LoadProfile(target, bodyBytes, ratePerSecond, threads, inFlight, true, limit);
+        }
+
+        LoadProfile withLimit(long messages) {
+            return new LoadProfile(target, bodyBytes, ratePerSecond, threads, inFlight, stamped, messages);
+        }
+    }
+
+    private final LoadProfile shape;
+    private final List<Sender> senders;
+    private final LoadStatistics counters;
+    private final byte[][] bodies = new byte[BODIES][];
+    private final Optional<Semaphore> inFlightPermits;
+    private final AtomicLong next = new AtomicLong();
+    private final List<Thread> threads = new ArrayList<>();
+    private volatile boolean stopped;
+    private volatile boolean finishing;
+
+    private LoadGenerator(LoadProfile shape, List<Sender> senders, LoadStatistics counters) {
+        this.shape = shape;
+        this.senders = List.copyOf(senders);
+        this.counters = counters;
+        this.inFlightPermits = shape.inFlight > 1 ? Optional.of(new Semaphore(shape.inFlight)) : Optional.empty();
+        Random random = new Random(1);
+        for (int i = 0; i < BODIES; i++) {
+            bodies[i] = new byte[shape.bodyBytes];
+            random.nextBytes(bodies[i]);
+        }
+    }
+
+    /** Starts sending. The caller remains responsible for closing the senders. */
+    static LoadGenerator start(LoadProfile shape, List<Sender> senders, LoadStatistics counters) {
+        LoadGenerator load = new LoadGenerator(shape, senders, counters);
+        for (int i = 0; i < shape.threads; i++) {
+            int number = i;
+            Thread thread = new Thread(() -> load.send(number), "bench-sender-" + i);
+            thread.setDaemon(true);
+            load.threads.add(thread);
+            thread.start();
+        }
+        return load;
+    }
+
+    private void send(int thread) {
+        Sender sender = senders.get(thread % senders.size());
+        try {
+            if (shape.ratePerSecond > 0) {
+                paced(sender, thread);
+            } else if (shape.inFlight == 1) {
+                oneByOne(sender);
+            } else {
+                sendUnthrottled(sender);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private void sendUnthrottled(Sender sender) throws InterruptedException {
+        Completion completion = new Completion() {
+            @Override
+            public void done(int messages, @Nullable Throwable failure) {
+                inFlightPermits.ifPresent(permits -> permits.release(messages));
+                if (failure == null) {
+                    counters.done(messages);
+                } else if (!stopped) {
+                    counters.failed(messages, failure);
+                }
+            }
+        };
+        for (long number = next.getAndIncrement(); !ended(number); number = next.getAndIncrement()) {
+            if (inFlightPermits.isPresent()) {
+                inFlightPermits.get().acquire();
+            }
+            submit(sender, number, body(number, System.nanoTime()), completion);
+        }
+    }
+
+    private void oneByOne(Sender sender) throws InterruptedException {
+        for (long number = next.getAndIncrement(); !ended(number); number = next.getAndIncrement()) {
+            long startNanos = System.nanoTime();
+            try {
+                sender.sendAndWait(shape.target.topic(number), body(number, startNanos));
+                counters.doneSince(startNanos);
+            } catch (InterruptedException e) {
+                throw e;
+            } catch (Exception e) {
+                if (!stopped) {
+                    counters.failed(1, e);
+                }
+            }
+        }
+    }
+
+    /**
+     * Sends on a fixed schedule (open loop). Latency is measured from the scheduled time, so that it includes queueing
+     * delay.
+     */
+    private void paced(Sender sender, int thread) throws InterruptedException {
+        double periodNanos = TimeUnit.SECONDS.toNanos(1) * shape.threads / shape.ratePerSecond;
+        long startNanos = System.nanoTime() + (long) (periodNanos * thread / shape.threads);
+        for (long i = 0; !stopped; i++) {
+            long dueNanos = startNanos + (long) (i * periodNanos);
+            for (long left = dueNanos - System.nanoTime(); left > 0; left = dueNanos - System.nanoTime()) {
+                LockSupport.parkNanos(periodNanos < TOGETHER_NANOS ? left + TOGETHER_NANOS : left);
+            }
+            long number = next.getAndIncrement();
+            if (ended(number)) {
+                return;
+            }
+            submit(sender, number, body(number, dueNanos), (messages, failure) -> {
+                if (failure == null) {
+                    counters.doneSince(dueNanos);
+                } else if (!stopped) {
+                    counters.failed(messages, failure);
+                }
+            });
+        }
+    }
+
+    private void submit(Sender sender, long number, byte[] body, Completion completion) throws InterruptedException {
+        try {
+            sender.send(shape.target.topic(number), shape.target.queue(number), body, completion);
+        } catch (InterruptedException e) {
+            throw e;
+        } catch (Exception e) {
+            // Stopping the load interrupts threads that are blocked in a send, which is not a failure.
+            if (!stopped) {
+                completion.done(1, e);
+            }
+        }
+    }
+
+    private boolean ended(long number) {
+        return stopped || finishing || (shape.limit > 0 && number >= shape.limit);
+    }
+
+    private byte[] body(long number, long dueNanos) {
+        byte[] body = bodies[(int) (number % BODIES)];
+        if (!shape.stamped) {
+            return body;
+        }
+        byte[] stamped = body.clone();
+        ByteBuffer.wrap(stamped).putLong(dueNanos);
+        return stamped;
+    }
+
+    /** Waits until all messages up to the limit have been acknowledged or have failed. */
+    void awaitLimit() throws Exception {
+        for (Thread thread : threads) {
+            thread.join();
+        }
+        for (Sender sender : senders) {
+            sender.flush();
+        }
+        requireAcknowledged();
+    }
+
+    /** Stops sending, and waits for the outcome of the messages in flight. Their failures are counted. */
+    void finish() throws Exception {
+        finishing = true;
+        awaitLimit();
+    }
+
+    /** Throws if no message was acknowledged, because the results would be meaningless. */
+    void requireAcknowledged() throws Exception {
+        if (counters.doneCount() == 0) {
+            // In-flight sends can take long to fail, so one synchronous send is made to expose the error.
+            senders.get(0).sendAndWait(shape.target.topic(0), body(0, System.nanoTime()));
+            throw new IllegalStateException("no message was acknowledged while it was measured, and one was after that:"
+                    + " measure for longer");
+        }
+    }
+
+    /** Stops sending, without waiting for in-flight messages. */
+    void stop() {
+        stopped = true;
+        for (Thread thread : threads) {
+            thread.interrupt();
+        }
+        long deadlineNanos = System.nanoTime() + END_MAX.toNanos();
+        for (Thread thread : threads) {
+            try {
+                thread.join(Math.max(1, TimeUnit.NANOSECONDS.toMillis(deadlineNanos - System.nanoTime())));
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+}

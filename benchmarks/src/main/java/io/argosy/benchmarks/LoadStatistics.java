@@ -1,0 +1,58 @@
+package io.argosy.benchmarks;
+
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.atomic.LongAdder;
+import org.HdrHistogram.Histogram;
+import org.HdrHistogram.Recorder;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Counts completed and failed messages, and records their latencies. Thread-safe, except for {@link #takeLatencies}.
+ */
+final class LoadStatistics {
+
+    private final LongAdder done = new LongAdder();
+    private final LongAdder failed = new LongAdder();
+    private final AtomicReference<@Nullable Throwable> firstFailure = new AtomicReference<>();
+    private final Recorder latencies = new Recorder(3);
+    private @Nullable Histogram recycled;
+
+    void done(int messages) {
+        done.add(messages);
+    }
+
+    /**
+     * Counts one message, and records its latency from {@code dueNanos}, the time at which it was scheduled to be sent.
+     */
+    void doneSince(long dueNanos) {
+        done.increment();
+        latencies.recordValue(Math.max(0, System.nanoTime() - dueNanos));
+    }
+
+    void failed(int messages, Throwable failure) {
+        failed.add(messages);
+        firstFailure.compareAndSet(null, failure);
+    }
+
+    long doneCount() {
+        return done.sum();
+    }
+
+    long failedCount() {
+        return failed.sum();
+    }
+
+    Optional<Throwable> firstFailure() {
+        return Optional.ofNullable(firstFailure.get());
+    }
+
+    /**
+     * Returns the latencies recorded since the last call, in nanoseconds. The histogram is valid until the next call.
+     */
+    Histogram takeLatencies() {
+        Histogram taken = latencies.getIntervalHistogram(recycled);
+        recycled = taken;
+        return taken;
+    }
+}

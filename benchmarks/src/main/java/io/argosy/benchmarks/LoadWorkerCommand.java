@@ -1,0 +1,39 @@
+package io.argosy.benchmarks;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import picocli.CommandLine.Command;
+
+/** {@code worker}: the client process behind a {@link LoadWorkerProcess}. It is not part of {@code argosy}. */
+@Command(name = "worker", description = "Runs the requests on standard input, one line of JSON each, until it ends.")
+final class LoadWorkerCommand extends BaseBenchmarkCommand {
+
+    /**
+     * The prefix of an output line with results as JSON. It is needed because client libraries also write to standard
+     * output.
+     */
+    static final String RESULT = "@result ";
+    /** The prefix of an output line with the reason why a request failed. */
+    static final String ERROR = "@error ";
+
+    @Override
+    public Integer call() throws IOException {
+        ObjectMapper mapper = new ObjectMapper();
+        LoadWorker worker = new LoadWorker(bed::open, bed.meter());
+        BufferedReader in = new BufferedReader(new InputStreamReader(System.in, UTF_8));
+        for (String line = in.readLine(); line != null; line = in.readLine()) {
+            try {
+                System.out.println(RESULT
+                        + mapper.writeValueAsString(worker.run(mapper.readValue(line, LoadWorkerRequest.class))));
+            } catch (Exception e) {
+                e.printStackTrace(System.err);
+                System.out.println(ERROR + e.toString().replace('\n', ' '));
+            }
+        }
+        return 0;
+    }
+}

@@ -1,0 +1,71 @@
+package io.argosy.benchmarks;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.core.type.TypeReference;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+
+/** A child process that runs {@link LoadWorkerCommand}. One request is in flight at a time. */
+final class LoadWorkerProcess {
+
+    private static final ObjectMapper MAPPER = new ObjectMapper();
+    private static final String EXITED = "the client process exited";
+    /** Time that a request may take beyond its own duration, for example to create a topic or to fill a backlog. */
+    private static final Duration GRACE = Duration.ofSeconds(75);
+
+    private final Process process;
+    private final BlockingQueue<String> responses = new LinkedBlockingQueue<>();
+
+    LoadWorkerProcess(ProcessBuilder command) throws IOException {
+        process = command.start();
+        Thread reader = new Thread(this::readResponses, "worker-output");
+        reader.setDaemon(true);
+        reader.start();
+    }
+
+    private void readResponses() {
+        try (BufferedReader out = process.inputReader(UTF_8)) {
+            for (String line = out.readLine(); line != null; line = out.readLine()) {
+                if (line.startsWith(LoadWorkerCommand.RESULT) || line.startsWith(LoadWorkerCommand.ERROR)) {
+                    responses.add(line);
+                }
+            }
+            responses.add(EXITED);
+        } catch (IOException e) {
+            responses.add(EXITED + ": " + e);
+        }
+    }
+
+    /** @throws IOException if the request failed. A process that does not respond in time is killed. */
+    Map<String, Double> call(LoadWorkerRequest request) throws IOException, InterruptedException {
+        process.getOutputStream().write((MAPPER.writeValueAsString(request) + "\n").getBytes(UTF_8));
+        process.getOutputStream().flush();
+        long seconds = (long) (request.leadInSeconds() + request.seconds()) + GRACE.toSeconds();
+        String response = responses.poll(seconds, TimeUnit.SECONDS);
+        if (response == null || response.startsWith(EXITED)) {
+            kill();
+            throw new IOException(response == null ? "the client did not respond within " + seconds + " s" : response);
+        }
+        if (response.startsWith(LoadWorkerCommand.ERROR)) {
+            throw new IOException(response.substring(LoadWorkerCommand.ERROR.length()));
+        }
+        return MAPPER.readValue(
+                response.substring(LoadWorkerCommand.RESULT.length()), new TypeReference<TreeMap<String, Double>>() {});
+    }
+
+    boolean isAlive() {
+        return process.isAlive();
+    }
+
+    void kill() throws InterruptedException {
+        process.destroyForcibly().waitFor();
+    }
+}

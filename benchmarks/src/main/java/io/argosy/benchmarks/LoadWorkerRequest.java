@@ -1,0 +1,50 @@
+package io.argosy.benchmarks;
+
+/**
+ * One task for a {@link LoadWorker}. The worker creates the workload's topic on first use.
+ *
+ * @param leadInSeconds time under load before the measurement starts
+ * @param seconds measured time
+ * @param messages size of the backlog, for {@link Action#FILL}
+ */
+record LoadWorkerRequest(Action action, Workload workload, double leadInSeconds, double seconds, long messages) {
+
+    /** The kinds of task. */
+    enum Action {
+        /** Sends one message, which can take a cold system longer than a whole run. */
+        CONNECT,
+        /** Sends the workload and measures it. */
+        PRODUCE,
+        /** Replaces the worker's backlog with a new one. */
+        FILL,
+        /** Reads the backlog once and measures that. */
+        DRAIN,
+        /** Sends the workload and measures it, while a consumer reads the backlog repeatedly. */
+        PRODUCE_DURING_DRAIN,
+        DELETE_TOPIC
+    }
+
+    static LoadWorkerRequest connect(Workload workload) {
+        return new LoadWorkerRequest(Action.CONNECT, workload, 0, 0, 0);
+    }
+
+    static LoadWorkerRequest produce(Workload workload, double leadInSeconds, double seconds) {
+        return new LoadWorkerRequest(Action.PRODUCE, workload, leadInSeconds, seconds, 0);
+    }
+
+    static LoadWorkerRequest fill(Workload backlog, long messages) {
+        return new LoadWorkerRequest(Action.FILL, backlog, 0, 0, messages);
+    }
+
+    static LoadWorkerRequest drain(Workload backlog) {
+        return new LoadWorkerRequest(Action.DRAIN, backlog, 0, 0, 0);
+    }
+
+    static LoadWorkerRequest produceDuringDrain(Workload workload, double leadInSeconds, double seconds) {
+        return new LoadWorkerRequest(Action.PRODUCE_DURING_DRAIN, workload, leadInSeconds, seconds, 0);
+    }
+
+    static LoadWorkerRequest deleteTopic(Workload workload) {
+        return new LoadWorkerRequest(Action.DELETE_TOPIC, workload, 0, 0, 0);
+    }
+}

@@ -1,0 +1,163 @@
+package io.argosy.benchmarks;
+
+import java.io.IOException;
+import java.lang.ProcessBuilder.Redirect;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+
+/** A system that a script in {@code benchmarks/systems} runs on this machine. Not thread-safe. */
+final class LocalBenchmarkCluster implements ComparedSystem {
+
+    private static final Duration COMMAND_MAX = Duration.ofMinutes(2);
+    private static final double IDLE_CORES_MAX = 0.25;
+    private static final double SAMPLE_SECONDS = 0.5;
+
+    /**
+     * How to run a system.
+     *
+     * @param variant argument of the script's {@code start} command
+     * @param pids directory with the servers' process IDs
+     * @param log receives the error output of the script and the clients
+     * @param suspendWhenIdle true if the servers use so much CPU when idle that they would slow another system's runs
+     */
+    record Setup(
+            Path script,
+            String variant,
+            Map<String, String> environment,
+            Path pids,
+            Path log,
+            boolean suspendWhenIdle) {}
+
+    private final Setup setup;
+    private final Duration settleMax;
+    private final Map<String, LoadWorkerProcess> workers = new HashMap<>();
+    private final Set<Workload> warm = new HashSet<>();
+    private Optional<Process> suspender = Optional.empty();
+    private boolean started;
+
+    /** @param settleMax longest wait for the machine to become idle after a run */
+    LocalBenchmarkCluster(Setup setup, Duration settleMax) {
+        this.setup = setup;
+        this.settleMax = settleMax;
+    }
+
+    @Override
+    public Map<String, Double> run(LoadWorkerRequest request) throws IOException, InterruptedException {
+        if (!started) {
+            started = true;
+            try {
+                execute(script("start", setup.variant));
+            } catch (IOException e) {
+                stop();
+                throw e;
+            }
+        }
+        resume();
+        try {
+            return worker(request.workload().driver()).call(request);
+        } finally {
+            if (setup.suspendWhenIdle) {
+                suspender = Optional.of(command(List.of(
+                                setup.script.resolveSibling("suspend.sh").toString(), setup.pids.toString()))
+                        .start());
+            }
+        }
+    }
+
+    @Override
+    public double settle() throws IOException, InterruptedException {
+        ResourceUsageMeter.OpenInterval stretch = new ResourceUsageMeter(Optional.of(setup.pids)).begin();
+        execute(command(List.of("sync", "--file-system", setup.pids.toString())));
+        awaitIdleMachine();
+        return stretch.end(0, 0).serversTotal();
+    }
+
+    private void awaitIdleMachine() {
+        ProcStatReader proc = ProcStatReader.ofThisMachine();
+        long startNanos = System.nanoTime();
+        double cores = Double.MAX_VALUE;
+        while (cores > IDLE_CORES_MAX && System.nanoTime() - startNanos < settleMax.toNanos()) {
+            double before = proc.machine().busy() + proc.ioWait();
+            DeadlineSleeper.seconds(SAMPLE_SECONDS);
+            cores = (proc.machine().busy() + proc.ioWait() - before) / SAMPLE_SECONDS;
+        }
+    }
+
+    private LoadWorkerProcess worker(String driver) throws IOException {
+        LoadWorkerProcess worker = workers.get(driver);
+        if (worker == null || !worker.isAlive()) {
+            warm.removeIf(workload -> workload.driver().equals(driver));
+            // The scripts of the other systems select their own driver.
+            boolean isForeignClient = setup.script.endsWith("argosy.sh") && !driver.equals("argosy");
+            worker = new LoadWorkerProcess(
+                    isForeignClient ? script("bench", "worker", "--driver", driver) : script("bench", "worker"));
+            workers.put(driver, worker);
+        }
+        return worker;
+    }
+
+    private void resume() throws IOException, InterruptedException {
+        if (suspender.isPresent()) {
+            Process process = suspender.get();
+            suspender = Optional.empty();
+            process.getOutputStream().close();
+            process.waitFor();
+        }
+    }
+
+    @Override
+    public boolean isWarm(Workload workload) {
+        LoadWorkerProcess worker = workers.get(workload.driver());
+        return worker != null && worker.isAlive() && warm.contains(workload);
+    }
+
+    @Override
+    public void markWarm(Workload workload) {
+        warm.add(workload);
+    }
+
+    @Override
+    public void stop() throws IOException, InterruptedException {
+        if (!started) {
+            return;
+        }
+        started = false;
+        resume();
+        for (LoadWorkerProcess worker : workers.values()) {
+            worker.kill();
+        }
+        workers.clear();
+        warm.clear();
+        execute(script("wipe"));
+    }
+
+    private ProcessBuilder script(String... arguments) {
+        List<String> words = new ArrayList<>(List.of(setup.script.toString()));
+        words.addAll(List.of(arguments));
+        return command(words);
+    }
+
+    private ProcessBuilder command(List<String> words) {
+        ProcessBuilder builder = new ProcessBuilder(words).redirectError(Redirect.appendTo(setup.log.toFile()));
+        builder.environment().putAll(setup.environment);
+        return builder;
+    }
+
+    private void execute(ProcessBuilder command) throws IOException, InterruptedException {
+        Process process =
+                command.redirectOutput(Redirect.appendTo(setup.log.toFile())).start();
+        process.getOutputStream().close();
+        if (!process.waitFor(COMMAND_MAX.toSeconds(), TimeUnit.SECONDS) || process.exitValue() != 0) {
+            process.destroyForcibly();
+            throw new IOException(String.join(" ", command.command()) + " failed; see " + setup.log);
+        }
+    }
+}

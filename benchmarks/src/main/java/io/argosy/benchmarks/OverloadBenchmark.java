@@ -1,0 +1,97 @@
+package io.argosy.benchmarks;
+
+import io.argosy.benchmarks.Driver.Sender;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.LongAdder;
+
+/**
+ * Measures peak throughput, then offers a multiple of that rate and counts acknowledgments, retryable errors and
+ * permanent errors.
+ */
+final class OverloadBenchmark {
+
+    private final BenchmarkContext bed;
+
+    OverloadBenchmark(BenchmarkContext bed) {
+        this.bed = bed;
+    }
+
+    BenchmarkResult run(LoadGenerator.LoadProfile peakShape, Driver impatient, int producers, double factor)
+            throws Exception {
+        TargetTopics target = peakShape.target();
+        bed.create(target);
+        double peak =
+                bed.measure(peakShape, new LoadStatistics()).slices().total().rate();
+        bed.printProgress("peak %,.0f/s; now %.0f times as much from %d producers", peak, factor, producers);
+
+        LongAdder retryable = new LongAdder();
+        LongAdder forGood = new LongAdder();
+        LoadStatistics counters = new LoadStatistics();
+        List<Sender> senders = new ArrayList<>();
+        for (int i = 0; i < producers; i++) {
+            senders.add(countingErrors(impatient.sender(), impatient, retryable, forGood));
+        }
+        LoadGenerator load = LoadGenerator.start(
+                new LoadGenerator.LoadProfile(target, peakShape.bodyBytes(), peak * factor, producers, 0, false, 0),
+                senders,
+                counters);
+        BenchmarkContext.Measured measured;
+        try {
+            measured = bed.measure(counters);
+        } finally {
+            load.stop();
+        }
+        Map<String, Double> resident = bed.meter().residentMebibytes();
+        for (Sender sender : senders) {
+            sender.close();
+        }
+        MeasurementInterval total = measured.slices().total();
+        BenchmarkResult result = new BenchmarkResult().with(measured.slices(), peakShape.bodyBytes());
+        result.with(measured.latencies());
+        result.with("peakPerSecond", peak);
+        result.with("offeredPerSecond", (total.messages() + total.failures()) / total.seconds());
+        result.with("goodputPerSecond", total.rate());
+        result.with("goodputShare", total.rate() / peak);
+        result.with("refusedRetryable", retryable.doubleValue());
+        result.with("refusedForGood", forGood.doubleValue());
+        return result.withMemory(resident).withLargest("residentMaxMiB", resident);
+    }
+
+    private Sender countingErrors(Sender sender, Driver driver, LongAdder retryable, LongAdder forGood) {
+        return new Sender() {
+            @Override
+            public void send(String topic, int queue, byte[] body, Driver.Completion completion) throws Exception {
+                sender.send(topic, queue, body, (messages, failure) -> {
+                    if (failure != null) {
+                        if (driver.retryable(failure)) {
+                            retryable.add(messages);
+                        } else {
+                            if (forGood.sum() == 0) {
+                                bed.printProgress("refused for good: %s", failure);
+                            }
+                            forGood.add(messages);
+                        }
+                    }
+                    completion.done(messages, failure);
+                });
+            }
+
+            @Override
+            public void sendAndWait(String topic, byte[] body) throws Exception {
+                sender.sendAndWait(topic, body);
+            }
+
+            @Override
+            public void flush() throws Exception {
+                sender.flush();
+            }
+
+            @Override
+            public void close() throws java.io.IOException {
+                sender.close();
+            }
+        };
+    }
+}

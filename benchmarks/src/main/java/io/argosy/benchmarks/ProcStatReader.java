@@ -1,0 +1,114 @@
+package io.argosy.benchmarks;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalDouble;
+import java.util.stream.Stream;
+
+/** Reads CPU time and memory use from Linux's {@code /proc}, which counts CPU time in ticks of 10 ms. */
+final class ProcStatReader {
+
+    private static final double TICKS_PER_SECOND = 100;
+    private static final long KTHREADD = 2;
+    private static final int IO_WAIT_FIELD = 5;
+    private static final int STEAL_FIELD = 8;
+
+    private final Path proc;
+
+    ProcStatReader(Path proc) {
+        this.proc = proc;
+    }
+
+    static ProcStatReader ofThisMachine() {
+        return new ProcStatReader(Path.of("/proc"));
+    }
+
+    /**
+     * The machine's cumulative CPU seconds.
+     *
+     * @param busy the sum over all processes. The kernel's own total is sampled at timer ticks, and overcounts load
+     *     that is synchronized with them. Kernel threads are excluded, because work such as writeback belongs to no
+     *     single process
+     * @param stolen the steal time, which the host gave to other virtual machines
+     */
+    record Machine(double busy, double stolen) {}
+
+    Machine machine() {
+        double busy = processes().stream()
+                .filter(process -> process.parent != KTHREADD)
+                .mapToDouble(Cpu::withChildren)
+                .sum();
+        return new Machine(busy, total(STEAL_FIELD));
+    }
+
+    /** Seconds that all processors have been idle while disk I/O was outstanding, since the machine started. */
+    double ioWait() {
+        return total(IO_WAIT_FIELD);
+    }
+
+    private double total(int field) {
+        try (Stream<String> lines = Files.lines(proc.resolve("stat"))) {
+            return Double.parseDouble(lines.findFirst().orElseThrow().split("\\s+", -1)[field]) / TICKS_PER_SECOND;
+        } catch (IOException e) {
+            throw new UncheckedIOException("cannot read " + proc.resolve("stat"), e);
+        }
+    }
+
+    /** Returns the CPU seconds of a process, or empty if it has exited. */
+    OptionalDouble process(long pid) {
+        return read(proc.resolve(Long.toString(pid)))
+                .map(process -> OptionalDouble.of(process.own))
+                .orElseGet(OptionalDouble::empty);
+    }
+
+    /** Returns the resident memory of a process in MiB, or empty if it has exited. */
+    OptionalDouble residentMebibytes(long pid) {
+        try {
+            return Files.readString(proc.resolve(Long.toString(pid)).resolve("status"))
+                    .lines()
+                    .filter(line -> line.startsWith("VmRSS:"))
+                    .mapToDouble(line -> Double.parseDouble(line.replaceAll("[^0-9]", "")) / 1024)
+                    .findFirst();
+        } catch (IOException gone) {
+            return OptionalDouble.empty();
+        }
+    }
+
+    /**
+     * The CPU seconds of a process.
+     *
+     * @param withChildren the total including its terminated children
+     */
+    private record Cpu(long parent, double own, double withChildren) {}
+
+    private List<Cpu> processes() {
+        List<Cpu> processes = new ArrayList<>();
+        try (DirectoryStream<Path> folders = Files.newDirectoryStream(proc, "[0-9]*")) {
+            folders.forEach(folder -> read(folder).ifPresent(processes::add));
+        } catch (IOException e) {
+            throw new UncheckedIOException("cannot list " + proc, e);
+        }
+        return processes;
+    }
+
+    /** Reads a process's {@code stat} file, and returns empty if the process has exited. */
+    private static Optional<Cpu> read(Path folder) {
+        String stat;
+        try {
+            stat = Files.readString(folder.resolve("stat"));
+        } catch (IOException gone) {
+            return Optional.empty();
+        }
+        // The second field is the command name in parentheses, which can contain any character.
+        String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
+        double own = (Long.parseLong(fields[11]) + Long.parseLong(fields[12])) / TICKS_PER_SECOND;
+        double children = (Long.parseLong(fields[13]) + Long.parseLong(fields[14])) / TICKS_PER_SECOND;
+        return Optional.of(new Cpu(Long.parseLong(fields[1]), own, own + children));
+    }
+}

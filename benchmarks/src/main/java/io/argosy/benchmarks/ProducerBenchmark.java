@@ -1,0 +1,88 @@
+package io.argosy.benchmarks;
+
+import io.argosy.benchmarks.Driver.LogWrites;
+import io.argosy.benchmarks.Driver.Sender;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** Benchmarks sends at maximum speed, at a fixed rate, or one message at a time. */
+final class ProducerBenchmark {
+
+    private final BenchmarkContext bed;
+
+    ProducerBenchmark(BenchmarkContext bed) {
+        this.bed = bed;
+    }
+
+    /**
+     * @param producers the number of clients over which the sending threads are spread
+     * @param diskFolder the directory in which to measure raw disk throughput afterward, with the write size that the
+     *     run produced
+     */
+    BenchmarkResult run(LoadGenerator.LoadProfile shape, int producers, Optional<Path> diskFolder) throws Exception {
+        bed.create(shape.target());
+        LoadStatistics counters = new LoadStatistics();
+        List<Sender> senders = new ArrayList<>();
+        try {
+            for (int i = 0; i < producers; i++) {
+                senders.add(bed.driver().sender());
+            }
+            BenchmarkContext.Measured measured;
+            Optional<LogWrites> before;
+            Optional<LogWrites> after;
+            LoadGenerator load = LoadGenerator.start(shape, senders, counters);
+            try {
+                bed.warmUp();
+                before = bed.driver().logWrites();
+                measured = bed.measureWarm(counters);
+                after = bed.driver().logWrites();
+            } finally {
+                load.stop();
+            }
+            load.requireAcknowledged();
+            BenchmarkResult result = new BenchmarkResult().with(measured.slices(), shape.bodyBytes());
+            if (measured.latencies().getTotalCount() > 0) {
+                result.with(measured.latencies());
+            }
+            result.withMemory(bed.meter().residentMebibytes());
+            counters.firstFailure().ifPresent(failure -> bed.printProgress("first failure: %s", failure));
+            for (Sender sender : senders) {
+                sender.close();
+            }
+            senders.clear();
+            if (before.isPresent() && after.isPresent()) {
+                disk(result, before.get(), after.get(), diskFolder);
+            }
+            return result;
+        } finally {
+            for (Sender sender : senders) {
+                sender.close();
+            }
+        }
+    }
+
+    private void disk(BenchmarkResult result, LogWrites before, LogWrites after, Optional<Path> folder)
+            throws Exception {
+        double messages = after.messages() - before.messages();
+        double bytes = after.bytes() - before.bytes();
+        double fsyncs = after.fsyncs() - before.fsyncs();
+        if (messages <= 0 || bytes <= 0) {
+            return;
+        }
+        result.with("logBytesPerMessage", bytes / messages);
+        if (fsyncs <= 0) {
+            return;
+        }
+        result.with("messagesPerFsync", messages / fsyncs);
+        if (folder.isPresent()) {
+            int batchBytes = (int) Math.min(DiskWriteBenchmark.BATCH_BYTES_MAX, Math.max(1, bytes / fsyncs));
+            bed.printProgress("what the disk can do: three writers, %,d bytes and an fsync at a time", batchBytes);
+            DiskWriteBenchmark.DiskResult limit = DiskWriteBenchmark.measure(folder.get(), batchBytes);
+            result.with("diskLimitBatchBytes", batchBytes);
+            result.with("diskLimitMegabytesPerSecond", limit.writerBytesPerSecond() / 1e6);
+            result.with("diskLimitMessagesPerSecond", limit.writerBytesPerSecond() * messages / bytes);
+        }
+    }
+}

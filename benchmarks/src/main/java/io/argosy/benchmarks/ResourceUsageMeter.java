@@ -1,0 +1,106 @@
+package io.argosy.benchmarks;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalDouble;
+import java.util.TreeMap;
+
+/** Measures the CPU time of the client, the servers and all other processes, and the servers' memory. */
+final class ResourceUsageMeter {
+
+    private final ProcStatReader proc = ProcStatReader.ofThisMachine();
+    private final Optional<Path> pidDirectory;
+    private final int processors = Runtime.getRuntime().availableProcessors();
+
+    /** @param pidDirectory the directory with a NAME.pid file for each server; if empty, the servers are not measured */
+    ResourceUsageMeter(Optional<Path> pidDirectory) {
+        this.pidDirectory = pidDirectory;
+    }
+
+    boolean knowsServers() {
+        return pidDirectory.isPresent();
+    }
+
+    /** Returns the process ID of each server, by name. */
+    Map<String, Long> servers() {
+        Map<String, Long> servers = new TreeMap<>();
+        if (pidDirectory.isEmpty()) {
+            return servers;
+        }
+        try (DirectoryStream<Path> files = Files.newDirectoryStream(pidDirectory.get(), "*.pid")) {
+            for (Path file : files) {
+                String name = file.getFileName().toString();
+                String pid = Files.readString(file).strip();
+                if (!pid.isEmpty()) {
+                    servers.put(name.substring(0, name.length() - ".pid".length()), Long.parseLong(pid));
+                }
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException("cannot read process ids in " + pidDirectory.get(), e);
+        }
+        return servers;
+    }
+
+    /** Returns the resident memory of each server in MiB. */
+    Map<String, Double> residentMebibytes() {
+        Map<String, Double> resident = new TreeMap<>();
+        servers()
+                .forEach((name, pid) ->
+                        proc.residentMebibytes(pid).ifPresent(mebibytes -> resident.put(name, mebibytes)));
+        return resident;
+    }
+
+    /** Starts a measurement interval. */
+    OpenInterval begin() {
+        return new OpenInterval();
+    }
+
+    private double self() {
+        return proc.process(ProcessHandle.current().pid()).orElse(0);
+    }
+
+    /** A measurement interval that has started, with the CPU counters at its start. */
+    final class OpenInterval {
+        private final Map<String, Long> pids = ResourceUsageMeter.this.servers();
+        private final Map<String, Double> serversBefore = cpu(pids);
+        private final double clientBefore = self();
+        private final ProcStatReader.Machine machineBefore = proc.machine();
+        private final long startNanos = System.nanoTime();
+
+        private Map<String, Double> cpu(Map<String, Long> pids) {
+            Map<String, Double> used = new TreeMap<>();
+            pids.forEach((name, pid) -> {
+                OptionalDouble cpu = proc.process(pid);
+                if (cpu.isPresent()) {
+                    used.put(name, cpu.getAsDouble());
+                }
+            });
+            return used;
+        }
+
+        MeasurementInterval end(long messages, long failures) {
+            double seconds = (System.nanoTime() - startNanos) / 1e9;
+            ProcStatReader.Machine machine = proc.machine();
+            double client = self() - clientBefore;
+            Map<String, Double> servers = cpu(pids);
+            servers.replaceAll((name, used) -> used - serversBefore.getOrDefault(name, 0.0));
+            double own = client
+                    + servers.values().stream().mapToDouble(Double::doubleValue).sum();
+            return new MeasurementInterval(
+                    seconds,
+                    messages,
+                    failures,
+                    client,
+                    servers,
+                    // Without their process IDs, the servers' CPU time would be counted as other load.
+                    knowsServers() ? Math.max(0, machine.busy() - machineBefore.busy() - own) : 0,
+                    Math.max(0, machine.stolen() - machineBefore.stolen()),
+                    processors);
+        }
+    }
+}

@@ -1,0 +1,29 @@
+package io.argosy.benchmarks;
+
+import java.util.List;
+
+/**
+ * The topics and queues that a benchmark sends to.
+ *
+ * @param topics the topics, used in round-robin order
+ * @param queues the number of queues of each topic
+ * @param everyQueue true to send to all queues in round-robin order, false to let the client choose
+ */
+record TargetTopics(List<String> topics, int queues, boolean everyQueue) {
+
+    TargetTopics {
+        topics = List.copyOf(topics);
+    }
+
+    static TargetTopics of(String topic, int queues) {
+        return new TargetTopics(List.of(topic), queues, false);
+    }
+
+    String topic(long number) {
+        return topics.size() == 1 ? topics.get(0) : topics.get((int) (number % topics.size()));
+    }
+
+    int queue(long number) {
+        return everyQueue ? (int) (number / topics.size() % queues) : Driver.Sender.ANY_QUEUE;
+    }
+}

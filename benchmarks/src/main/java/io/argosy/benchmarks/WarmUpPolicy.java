@@ -1,0 +1,43 @@
+package io.argosy.benchmarks;
+
+import java.util.List;
+
+/**
+ * Decides when a warm-up ends. A warm-up consists of steps of equal length, each of which measures the CPU time per
+ * message.
+ *
+ * @param stepsMin required because the CPU time can stay level for a while before the JIT compiler lowers it again
+ * @param stepsMax bounds the duration of the comparison
+ */
+record WarmUpPolicy(int stepsMin, int stepsMax) {
+
+    static final int STEP_SECONDS = 5;
+
+    private static final double FALL_MAX = 0.03;
+
+    static WarmUpPolicy ofSeconds(int min, int max) {
+        return new WarmUpPolicy(min / STEP_SECONDS, max / STEP_SECONDS);
+    }
+
+    WarmUpPolicy scaled(double factor) {
+        return new WarmUpPolicy((int) Math.ceil(stepsMin * factor), (int) Math.ceil(stepsMax * factor));
+    }
+
+    boolean isOver(List<Double> cpuPerMessage) {
+        return cpuPerMessage.size() >= stepsMax || (cpuPerMessage.size() >= stepsMin && isStable(cpuPerMessage));
+    }
+
+    /** Returns whether the median of the last quarter of the steps is at most 3% below that of the quarter before. */
+    static boolean isStable(List<Double> cpuPerMessage) {
+        int steps = cpuPerMessage.size();
+        if (steps < 2) {
+            return false;
+        }
+        int quarter = Math.max(1, steps / 4);
+        double last =
+                MedianAndRange.of(cpuPerMessage.subList(steps - quarter, steps)).median();
+        double before = MedianAndRange.of(cpuPerMessage.subList(steps - 2 * quarter, steps - quarter))
+                .median();
+        return last >= before * (1 - FALL_MAX);
+    }
+}

@@ -1,0 +1,96 @@
+package io.argosy.benchmarks;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.benchmarks.ComparisonResultLine.Kind;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class BenchmarkDocsGeneratorTest {
+
+    private static final Path ROOT = Path.of("..");
+    private static final ComparisonRow ROW = ComparisonRow.THROUGHPUT_1K;
+
+    private final List<ComparisonResultLine> lines = new ArrayList<>();
+
+    /** {@code -Ddocs.rewrite=true} rewrites the pages. */
+    @Test
+    void thePagesShowThePublishedResults() throws IOException {
+        for (Map.Entry<Path, String> page :
+                BenchmarkDocsGenerator.generate(ROOT).entrySet()) {
+            if (Boolean.getBoolean("docs.rewrite")) {
+                Files.writeString(page.getKey(), page.getValue());
+            }
+            assertThat(Files.readString(page.getKey()))
+                    .as("%s is stale; run this test with -Ddocs.rewrite=true", page.getKey())
+                    .isEqualTo(page.getValue());
+        }
+    }
+
+    @Test
+    void publishingWritesMediansRangesAndRoundsButNotTheBaseline(@TempDir Path root) throws IOException {
+        for (Path page : BenchmarkDocsGenerator.generate(ROOT).keySet()) {
+            Path copy = root.resolve(ROOT.relativize(page));
+            Files.createDirectories(copy.getParent());
+            Files.copy(page, copy);
+        }
+        rounds("a", "1", ComparisonResultLine.ARGOSY, 3000, 1000, 9000);
+        rounds("a", "1", ComparisonResultLine.KAFKA, 1500, 2500, 2000);
+        rounds("a", "1", ComparisonResultLine.BASELINE, 777);
+        lines.add(new ComparisonResultLine(
+                Kind.FAILURE, "a", "1", ROW, "kafka", 4, Map.of(), Map.of("reason", "/home/me")));
+
+        BenchmarkDocsGenerator.publish(root, new ComparisonResults(lines).forPublication());
+
+        String summary = "| 3,000 (1,000–9,000) | Kafka | 2,000 (1,500–2,500) | 1.50 |";
+        assertThat(Files.readString(root.resolve("README.md"))).contains(summary, "not measured", "## Quick start");
+        assertThat(Files.readString(root.resolve("README_zh.md"))).contains(summary, "未测量");
+        assertThat(Files.readString(root.resolve("docs/reference/benchmarks.md")))
+                .contains(summary, "| Argosy | 2 | 1,000 |", "Kafka: round 4 failed")
+                .doesNotContain("777");
+        assertThat(Files.readString(root.resolve(BenchmarkDocsGenerator.RESULTS)))
+                .doesNotContain("777", "/home/me");
+    }
+
+    @Test
+    void aRepeatedRowReplacesEarlierResultsUnlessItCompletedFewerRounds() {
+        rounds("a", "1", ComparisonResultLine.ARGOSY, 90, 90);
+        rounds("a", "2", ComparisonResultLine.ARGOSY, 20, 40);
+        rounds("a", "3", ComparisonResultLine.ARGOSY, 70);
+
+        assertThat(new ComparisonResults(lines)
+                        .latest()
+                        .summary(ROW, ComparisonResultLine.ARGOSY, ComparisonMetricNames.RATE))
+                .contains(new MedianAndRange(30, 20, 40));
+    }
+
+    @Test
+    void resultsOfEarlierCommitsAreIgnored() {
+        rounds("a", "1", ComparisonResultLine.KAFKA, 90, 90);
+        rounds("b", "2", ComparisonResultLine.ARGOSY, 20);
+
+        assertThat(new ComparisonResults(lines).latest().lines())
+                .extracting(ComparisonResultLine::commit)
+                .containsExactly("b");
+    }
+
+    private void rounds(String commit, String started, String system, double... rates) {
+        for (int i = 0; i < rates.length; i++) {
+            lines.add(new ComparisonResultLine(
+                    Kind.ROUND,
+                    commit,
+                    started,
+                    ROW,
+                    system,
+                    i + 1,
+                    Map.of(ComparisonMetricNames.RATE, rates[i]),
+                    Map.of()));
+        }
+    }
+}

@@ -1,0 +1,65 @@
+package io.argosy.benchmarks;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class ProcStatReaderTest {
+
+    @TempDir
+    Path proc;
+
+    @BeforeEach
+    void aMachineWithAServerAndAKernelThread() throws IOException {
+        Files.writeString(proc.resolve("stat"), """
+                cpu  1000 20 300 90000 500 60 70 80 0 0
+                cpu0 500 10 150 45000 250 30 35 40 0 0
+                """);
+        process(17, "(java (a) b)", 1, 250, 150, 7);
+        process(5, "(kworker/0:1)", 2, 30, 70, 0);
+        Files.writeString(proc.resolve("17/status"), "Name:\tjava\nVmRSS:\t  204800 kB\nRssAnon:\t 1 kB\n");
+    }
+
+    private void process(long pid, String name, long parent, long user, long system, long ofEndedChildren)
+            throws IOException {
+        Files.createDirectories(proc.resolve(Long.toString(pid)));
+        Files.writeString(
+                proc.resolve(pid + "/stat"),
+                pid + " " + name + " S " + parent + " 17 17 0 -1 0 0 0 0 0 " + user + " " + system + " 0 "
+                        + ofEndedChildren + " 20 0 44\n");
+    }
+
+    @Test
+    void busyTimeIsThatOfAllProgramsAndTheirEndedChildren() {
+        ProcStatReader.Machine machine = new ProcStatReader(proc).machine();
+
+        assertThat(machine.busy()).isEqualTo(4.07);
+        assertThat(machine.stolen()).isEqualTo(0.8);
+    }
+
+    @Test
+    void ioWaitIsThatOfAllProcessors() {
+        assertThat(new ProcStatReader(proc).ioWait()).isEqualTo(5.0);
+    }
+
+    @Test
+    void userAndSystemTimeOfAProcessAreAddedWhateverItsName() {
+        assertThat(new ProcStatReader(proc).process(17)).hasValue(4.0);
+    }
+
+    @Test
+    void processesThatAreGoneHaveNothingToTell() {
+        assertThat(new ProcStatReader(proc).process(99)).isEmpty();
+        assertThat(new ProcStatReader(proc).residentMebibytes(99)).isEmpty();
+    }
+
+    @Test
+    void residentMemoryIsReadInMebibytes() {
+        assertThat(new ProcStatReader(proc).residentMebibytes(17)).hasValue(200);
+    }
+}

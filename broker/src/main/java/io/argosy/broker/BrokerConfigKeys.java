@@ -1,0 +1,439 @@
+package io.argosy.broker;
+
+import io.argosy.broker.state.topic.TopicCatalog;
+import io.argosy.broker.state.topic.TopicDefaults;
+import io.argosy.broker.state.topic.TopicLimits;
+import io.argosy.raft.RaftConfig;
+import io.argosy.raft.RaftConfig.FlushMode;
+import io.argosy.server.config.ConfigException;
+import io.argosy.server.config.ConfigKey;
+import io.argosy.server.config.ConfigValueType;
+import io.argosy.server.config.HostPort;
+import io.argosy.server.config.ListenAddressKeys;
+import io.argosy.server.config.ResolvedConfig;
+import io.argosy.server.config.ServerConfigKeys;
+import io.argosy.wire.name.ResourceNames;
+import io.argosy.wire.tls.ServerTlsConfig;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+
+/** Defines and validates the configuration keys of {@code broker.yaml}. */
+final class BrokerConfigKeys {
+
+    static final String GROUP_DEFAULT = "g1";
+    static final Duration GROUP_EXPIRY_DEFAULT = Duration.ofDays(7);
+    static final Duration REGISTRATION_HEARTBEAT_DEFAULT = Duration.ofSeconds(1);
+
+    private static final String EVERYBODY = "everybody";
+
+    private static final long KIB = 1L << 10;
+    private static final long MIB = 1L << 20;
+    private static final long GIB = 1L << 30;
+    private static final long TIB = 1L << 40;
+
+    private static final ConfigValueType<Integer> REPLICA_ID = ConfigValueType.integer(1, 1023);
+    private static final RaftConfig.ElectionTiming TIMING = RaftConfig.ElectionTiming.DEFAULT;
+    private static final RaftConfig.ReplicationLimits LIMITS = RaftConfig.ReplicationLimits.DEFAULT;
+    private static final RaftConfig.StorageConfig STORAGE = RaftConfig.StorageConfig.DEFAULT;
+
+    static final ConfigKey<String> GROUP = ConfigKey.of(
+            "group",
+            ConfigValueType.text(
+                    Pattern.compile("[a-zA-Z0-9_-]{1," + ResourceNames.GROUP_CHARS_MAX + "}"),
+                    "1 to 120 letters, digits, - and _"),
+            GROUP_DEFAULT,
+            "Name of the broker group. Clients see it as the broker name");
+    static final ConfigKey<Integer> REPLICA = ConfigKey.required(
+            "replica",
+            REPLICA_ID,
+            "ID of this replica in its broker group. Never reuse an ID with another data directory");
+    static final ConfigKey<SortedMap<Integer, ReplicaAddresses>> REPLICAS = ConfigKey.required(
+            "replicas",
+            ReplicaAddresses.MAP,
+            "Client, peer and admin addresses of all replicas of the broker group, including this one");
+    static final ConfigKey<SortedMap<Integer, HostPort>> PEER_ADDRESS_OVERRIDES = ConfigKey.of(
+            "peerAddressOverrides",
+            ConfigValueType.mapOf(REPLICA_ID, ConfigValueType.hostPort()),
+            Collections.unmodifiableSortedMap(new TreeMap<>()),
+            "Addresses that this replica uses for its peers instead of those in replicas, for example"
+                    + " behind a proxy or NAT");
+    static final ConfigKey<Optional<HostPort>> ADVERTISED_CLIENT_ADDRESS = ConfigKey.of(
+            "advertisedClientAddress",
+            ConfigValueType.optional(ConfigValueType.hostPort()),
+            Optional.empty(),
+            "Address that clients are given for this replica instead of its client address in replicas");
+    static final ConfigKey<Path> DATA_FOLDER = ConfigKey.of(
+            "dataFolder",
+            ConfigValueType.path(),
+            Path.of("data/broker"),
+            "Data directory for the log and the state store. Only one process can use it");
+    static final ConfigKey<List<HostPort>> NAMESRV = ConfigKey.of(
+            "namesrv",
+            ConfigValueType.listOf(ConfigValueType.hostPort()),
+            List.of(),
+            "Registration addresses of all name servers. Without name servers, clients use broker"
+                    + " addresses as endpoints");
+
+    static final ConfigKey<Integer> CLIENT_PORT =
+            ConfigKey.of("client.port", ServerConfigKeys.PORT, 10911, "Port for clients");
+    static final ConfigKey<Integer> CLIENT_CONNECTIONS_PER_ADDRESS = ConfigKey.of(
+            "client.connectionsPerAddress",
+            ConfigValueType.integer(0, 1_000_000),
+            0,
+            "Maximum client connections per IP address; 0 means unlimited. All clients behind a proxy"
+                    + " share one address");
+    static final ConfigKey<String> CLIENT_OPEN_TO = ConfigKey.of(
+            "client.openTo",
+            ConfigValueType.text(Pattern.compile(EVERYBODY + "|this-machine"), EVERYBODY + " or this-machine"),
+            EVERYBODY,
+            "Which clients can connect without a user while access control is not on. With this-machine,"
+                    + " remote clients need a user");
+    static final ConfigKey<String> PEER_HOST =
+            ConfigKey.of("peer.host", ServerConfigKeys.HOST, "127.0.0.1", "Listen address for Raft replication");
+    static final ConfigKey<Integer> PEER_PORT =
+            ConfigKey.of("peer.port", ServerConfigKeys.PORT, 10912, "Port for Raft replication");
+    static final ConfigKey<String> ADMIN_HOST = ConfigKey.of(
+            "admin.host",
+            ServerConfigKeys.HOST,
+            "127.0.0.1",
+            "Listen address for administrative commands and forwarded requests");
+    static final ConfigKey<Integer> ADMIN_PORT = ConfigKey.of(
+            "admin.port", ServerConfigKeys.PORT, 10913, "Port for administrative commands and forwarded requests");
+    static final ConfigKey<Integer> OPS_PORT =
+            ConfigKey.of("ops.port", ServerConfigKeys.PORT, 10914, "Port for /metrics, /livez and /readyz");
+
+    static final ConfigKey<Duration> TICK = ConfigKey.of(
+            "raft.tick",
+            ConfigValueType.duration(Duration.ofMillis(1), Duration.ofSeconds(1)),
+            TIMING.tick(),
+            "Resolution of the Raft timers. A shorter tick uses more CPU when idle");
+    static final ConfigKey<Duration> HEARTBEAT = ConfigKey.of(
+            "raft.heartbeat",
+            ConfigValueType.duration(Duration.ofMillis(5), Duration.ofSeconds(10)),
+            TIMING.heartbeat(),
+            "Interval between leader heartbeats; at least one tick. A longer interval detects a failed"
+                    + " leader later, and a shorter one uses more CPU");
+    static final ConfigKey<Duration> ELECTION_MIN = ConfigKey.of(
+            "raft.electionMin",
+            ConfigValueType.duration(Duration.ofMillis(15), Duration.ofMinutes(1)),
+            TIMING.electionMin(),
+            "Minimum election timeout; at least 3 heartbeats. A value shorter than GC or disk pauses"
+                    + " causes unnecessary elections");
+    static final ConfigKey<Duration> ELECTION_MAX = ConfigKey.of(
+            "raft.electionMax",
+            ConfigValueType.duration(Duration.ofMillis(20), Duration.ofMinutes(2)),
+            TIMING.electionMax(),
+            "Maximum election timeout. A value close to raft.electionMin makes split votes more likely");
+    static final ConfigKey<Long> BATCH = ConfigKey.of(
+            "raft.batchBytes",
+            ConfigValueType.bytes(4 * KIB, 64 * MIB),
+            (long) LIMITS.batchBytesMax(),
+            "Maximum size of one write to the disk or to a follower");
+    static final ConfigKey<Long> WINDOW = ConfigKey.of(
+            "raft.windowBytes",
+            ConfigValueType.bytes(64 * KIB, GIB),
+            (long) LIMITS.windowBytes(),
+            "Maximum unacknowledged bytes in flight to one follower. A small value limits throughput on a"
+                    + " fast network");
+    static final ConfigKey<Long> UNCOMMITTED = ConfigKey.of(
+            "raft.uncommittedBytes",
+            ConfigValueType.bytes(MIB, 8 * GIB),
+            LIMITS.uncommittedBytesMax(),
+            "Maximum size of uncommitted log entries. Above it, sends are rejected with a retryable error");
+    static final ConfigKey<Long> TAIL_CACHE = ConfigKey.of(
+            "raft.tailCacheBytes",
+            ConfigValueType.bytes(MIB, 64 * GIB),
+            LIMITS.tailCacheBytes(),
+            "Heap cache of the newest log entries for followers and consumers. It should fit in a survivor"
+                    + " space of the JVM");
+    static final ConfigKey<Integer> READERS = ConfigKey.of(
+            "raft.readerThreads",
+            ConfigValueType.integer(1, 64),
+            LIMITS.readerThreads(),
+            "Number of threads that read old log entries from disk");
+    static final ConfigKey<Long> CATCHUP = ConfigKey.of(
+            "raft.catchupBytesPerSecond",
+            ConfigValueType.bytes(64 * KIB, 64 * GIB),
+            LIMITS.catchupBytesPerSecond(),
+            "Maximum rate at which this replica downloads snapshots and missing log segments. A high rate"
+                    + " slows down sends; with a low rate, the replica may never catch up");
+    static final ConfigKey<Duration> SCRUB_INTERVAL = ConfigKey.of(
+            "raft.scrubInterval",
+            ConfigValueType.duration(Duration.ZERO, Duration.ofDays(366)),
+            STORAGE.scrub().interval(),
+            "Period in which a background scrub verifies the checksums of all files and repairs"
+                    + " corruption. With 0s, only 'argosy raft scrub' starts a scrub");
+    static final ConfigKey<Long> SCRUB_RATE = ConfigKey.of(
+            "raft.scrubBytesPerSecond",
+            ConfigValueType.bytes(64 * KIB, 64 * GIB),
+            STORAGE.scrub().bytesPerSecond(),
+            "Maximum read rate of a scrub; use about 5% of the disk's throughput. A high rate slows down"
+                    + " sends; with a low rate, a scrub takes longer than raft.scrubInterval");
+    static final ConfigKey<FlushMode> FLUSH = ConfigKey.of(
+            "flush",
+            ConfigValueType.oneOf(FlushMode.class),
+            STORAGE.flush(),
+            "When a send is acknowledged: after a majority has it on disk (fsync) or in memory (async)."
+                    + " With async, the latest messages are lost if a majority fails at once. This key applies only"
+                    + " at bootstrap; use `argosy raft flush` to change the mode later");
+    static final ConfigKey<Long> SEGMENT_SIZE = ConfigKey.of(
+            "raft.segmentSize",
+            ConfigValueType.bytes(MIB, 2 * GIB - MIB),
+            STORAGE.segmentBytes(),
+            "Size of a log segment file; at most an eighth of raft.maxBytes. Disk space is freed one"
+                    + " segment at a time");
+    static final ConfigKey<Long> MAX_BYTES = ConfigKey.of(
+            "raft.maxBytes",
+            ConfigValueType.bytes(0, 1024 * TIB),
+            STORAGE.maxBytes(),
+            "Maximum size of the log. Near this limit, the broker deletes the oldest messages, even if"
+                    + " unread, and then rejects sends; see docs/concepts/retention.md. 0 means the current size"
+                    + " plus 90% of the free disk space, recalculated at least every 5 seconds");
+
+    static final ConfigKey<Boolean> TOPIC_AUTO_CREATE = ConfigKey.of(
+            "topic.autoCreate",
+            ConfigValueType.bool(),
+            TopicCatalog.AutoCreate.DEFAULT.enabled(),
+            "Whether sending to an unknown topic creates it. Use the same value on all replicas");
+    static final ConfigKey<Integer> TOPIC_QUEUES = ConfigKey.of(
+            "topic.queues",
+            ConfigValueType.integer(TopicLimits.QUEUES_MIN, TopicLimits.QUEUES_MAX),
+            TopicCatalog.AutoCreate.DEFAULT.queueCount(),
+            "Default number of queues for new topics");
+    static final ConfigKey<Duration> TOPIC_RETENTION = ConfigKey.of(
+            "topic.retention",
+            ConfigValueType.duration(TopicLimits.RETENTION_MIN, TopicLimits.RETENTION_MAX),
+            TopicDefaults.DEFAULT.retention(),
+            "Default retention period for new topics. Messages are deleted earlier if the log is full"
+                    + " (raft.maxBytes)");
+
+    static final ConfigKey<Duration> GROUP_EXPIRY = ConfigKey.of(
+            "group.expiry",
+            ConfigValueType.duration(Duration.ZERO, TopicLimits.RETENTION_MAX),
+            GROUP_EXPIRY_DEFAULT,
+            "Time without consumers or progress after which a consumer group no longer prevents the"
+                    + " deletion of its unread messages in topics with --when-full refuse. Its settings and offsets"
+                    + " are kept. 0s means never");
+
+    static final ConfigKey<Long> MEMORY_STATE = ConfigKey.of(
+            "memory.stateBytes",
+            ConfigValueType.bytes(8 * MIB, 64 * GIB),
+            BrokerConfig.Memory.DEFAULT.stateBytes(),
+            "Native memory for the state store: block cache and write buffers");
+    static final ConfigKey<Long> MEMORY_HELD_CALLS = ConfigKey.of(
+            "memory.heldCallsBytes",
+            ConfigValueType.bytes(MIB, 4 * GIB),
+            BrokerConfig.Memory.DEFAULT.heldCallsBytes(),
+            "Memory for requests that wait while there is no leader. Above it, requests are rejected with"
+                    + " a retryable error");
+
+    static final ConfigKey<Duration> REGISTRATION_HEARTBEAT = ConfigKey.of(
+            "registration.heartbeat",
+            ConfigValueType.duration(Duration.ofMillis(50), Duration.ofSeconds(30)),
+            REGISTRATION_HEARTBEAT_DEFAULT,
+            "Interval between heartbeats to name servers, and between reconnection attempts");
+
+    static final List<ConfigKey<?>> ALL = List.of(
+            GROUP,
+            REPLICA,
+            REPLICAS,
+            PEER_ADDRESS_OVERRIDES,
+            ADVERTISED_CLIENT_ADDRESS,
+            DATA_FOLDER,
+            ServerConfigKeys.SECRET_FILE,
+            NAMESRV,
+            ServerConfigKeys.CLIENT_HOST,
+            CLIENT_PORT,
+            ServerConfigKeys.CLIENT_TLS_CERTIFICATE,
+            ServerConfigKeys.CLIENT_TLS_KEY,
+            ServerConfigKeys.CLIENT_TLS,
+            ServerConfigKeys.CLIENT_TLS_USERS,
+            CLIENT_CONNECTIONS_PER_ADDRESS,
+            ServerConfigKeys.CLIENT_CLASSIC,
+            CLIENT_OPEN_TO,
+            PEER_HOST,
+            PEER_PORT,
+            ServerConfigKeys.PEER_TLS,
+            ServerConfigKeys.PEER_TLS_CERTIFICATE,
+            ServerConfigKeys.PEER_TLS_KEY,
+            ServerConfigKeys.PEER_TLS_AUTHORITY,
+            ADMIN_HOST,
+            ADMIN_PORT,
+            ServerConfigKeys.OPS_HOST,
+            OPS_PORT,
+            FLUSH,
+            TICK,
+            HEARTBEAT,
+            ELECTION_MIN,
+            ELECTION_MAX,
+            BATCH,
+            WINDOW,
+            UNCOMMITTED,
+            TAIL_CACHE,
+            READERS,
+            CATCHUP,
+            SCRUB_INTERVAL,
+            SCRUB_RATE,
+            SEGMENT_SIZE,
+            MAX_BYTES,
+            TOPIC_AUTO_CREATE,
+            TOPIC_QUEUES,
+            TOPIC_RETENTION,
+            GROUP_EXPIRY,
+            MEMORY_STATE,
+            MEMORY_HELD_CALLS,
+            REGISTRATION_HEARTBEAT);
+
+    private BrokerConfigKeys() {}
+
+    /**
+     * Builds the broker configuration from the parsed keys.
+     *
+     * @throws ConfigException if individually valid values contradict each other
+     */
+    static BrokerConfig configOf(ResolvedConfig config) {
+        List<String> conflicts = conflicts(config);
+        if (!conflicts.isEmpty()) {
+            throw new ConfigException(conflicts);
+        }
+        RaftConfig.ElectionTiming timing = config.build(
+                ELECTION_MIN,
+                c -> new RaftConfig.ElectionTiming(
+                        c.get(TICK), c.get(HEARTBEAT), c.get(ELECTION_MIN), c.get(ELECTION_MAX)));
+        ServerTlsConfig tls = ServerConfigKeys.encryption(config);
+        return config.build(
+                REPLICAS,
+                c -> new BrokerConfig(
+                        c.get(GROUP),
+                        c.get(REPLICA),
+                        replicas(c),
+                        c.get(PEER_ADDRESS_OVERRIDES),
+                        new BrokerConfig.Listen(
+                                new HostPort(c.get(ServerConfigKeys.CLIENT_HOST), c.get(CLIENT_PORT)),
+                                new HostPort(c.get(PEER_HOST), c.get(PEER_PORT)),
+                                new HostPort(c.get(ADMIN_HOST), c.get(ADMIN_PORT)),
+                                new HostPort(c.get(ServerConfigKeys.OPS_HOST), c.get(OPS_PORT))),
+                        c.get(DATA_FOLDER),
+                        c.get(ServerConfigKeys.SECRET_FILE),
+                        c.get(NAMESRV),
+                        tls,
+                        c.get(CLIENT_CONNECTIONS_PER_ADDRESS),
+                        c.get(ServerConfigKeys.CLIENT_CLASSIC),
+                        c.get(CLIENT_OPEN_TO).equals(EVERYBODY),
+                        new BrokerConfig.Raft(timing, limits(c), storage(c)),
+                        new TopicDefaults(
+                                new TopicCatalog.AutoCreate(c.get(TOPIC_AUTO_CREATE), c.get(TOPIC_QUEUES)),
+                                c.get(TOPIC_RETENTION)),
+                        new BrokerConfig.Memory(c.get(MEMORY_STATE), c.get(MEMORY_HELD_CALLS)),
+                        c.get(REGISTRATION_HEARTBEAT),
+                        c.get(GROUP_EXPIRY)));
+    }
+
+    /** Returns an error for each combination of values that a component would reject, naming the keys involved. */
+    private static List<String> conflicts(ResolvedConfig config) {
+        List<String> conflicts = new ArrayList<>();
+        Duration heartbeat = config.get(HEARTBEAT);
+        Duration electionMin = config.get(ELECTION_MIN);
+        if (heartbeat.compareTo(config.get(TICK)) < 0) {
+            conflicts.add(config.conflict("raft.heartbeat must be at least raft.tick", HEARTBEAT, TICK));
+        }
+        if (electionMin.compareTo(heartbeat.multipliedBy(3)) < 0) {
+            conflicts.add(config.conflict(
+                    "raft.electionMin must be at least 3 times raft.heartbeat", ELECTION_MIN, HEARTBEAT));
+        }
+        if (config.get(ELECTION_MAX).compareTo(electionMin) <= 0) {
+            conflicts.add(
+                    config.conflict("raft.electionMax must be above raft.electionMin", ELECTION_MAX, ELECTION_MIN));
+        }
+        List<ListenAddressKeys> listeners = List.of(
+                new ListenAddressKeys(ServerConfigKeys.CLIENT_HOST, CLIENT_PORT),
+                new ListenAddressKeys(PEER_HOST, PEER_PORT),
+                new ListenAddressKeys(ADMIN_HOST, ADMIN_PORT),
+                new ListenAddressKeys(ServerConfigKeys.OPS_HOST, OPS_PORT));
+        conflicts.addAll(ServerConfigKeys.conflicts(config, listeners));
+        return conflicts;
+    }
+
+    /**
+     * Returns a warning for each listen port that differs from the port advertised in {@code replicas}. That is valid
+     * with port forwarding, but usually a mistake.
+     */
+    static List<String> warnings(ResolvedConfig config) {
+        int self = config.get(REPLICA);
+        ReplicaAddresses told = config.get(REPLICAS).get(self);
+        if (told == null) {
+            return List.of();
+        }
+        List<String> warnings = new ArrayList<>();
+        warnOfPort(config, CLIENT_PORT, "client", told.client(), "clients are", warnings);
+        warnOfPort(config, PEER_PORT, "peer", told.peer(), "the other replicas are", warnings);
+        warnOfPort(config, ADMIN_PORT, "admin", told.admin(), "tools are", warnings);
+        return warnings;
+    }
+
+    /** Returns a warning if the client port is open to the network and {@code client.openTo} is not set explicitly. */
+    static Optional<String> openByDefault(ResolvedConfig config) {
+        String host = config.get(ServerConfigKeys.CLIENT_HOST);
+        return config.isDefault(CLIENT_OPEN_TO) && !AddressChecks.isLoopback(new HostPort(host, 0))
+                ? Optional.of(config.origin(ServerConfigKeys.CLIENT_HOST) + ": client.host is " + host
+                        + ": until access control is on, every client that can connect has all permissions. Set"
+                        + " 'client.openTo: this-machine' to require a user for remote clients, or 'client.openTo:"
+                        + " everybody' to confirm open access")
+                : Optional.empty();
+    }
+
+    private static void warnOfPort(
+            ResolvedConfig config,
+            ConfigKey<Integer> own,
+            String part,
+            HostPort told,
+            String whoIsSent,
+            List<String> warnings) {
+        if (config.get(own) != 0 && config.get(own) != told.port()) {
+            warnings.add(config.origin(own) + ": " + own.name() + " is " + config.get(own) + ", but replicas."
+                    + config.get(REPLICA) + "." + part + " is " + told + ": " + whoIsSent
+                    + " sent there. Use the same port for both, unless the port is forwarded");
+        }
+    }
+
+    private static SortedMap<Integer, ReplicaAddresses> replicas(ResolvedConfig config) {
+        SortedMap<Integer, ReplicaAddresses> replicas = new TreeMap<>(config.get(REPLICAS));
+        config.get(ADVERTISED_CLIENT_ADDRESS)
+                .ifPresent(client -> replicas.computeIfPresent(
+                        config.get(REPLICA), (id, self) -> new ReplicaAddresses(client, self.peer(), self.admin())));
+        return replicas;
+    }
+
+    private static RaftConfig.ReplicationLimits limits(ResolvedConfig config) {
+        return new RaftConfig.ReplicationLimits(
+                Math.toIntExact(config.get(BATCH)),
+                Math.toIntExact(config.get(WINDOW)),
+                config.get(UNCOMMITTED),
+                config.get(TAIL_CACHE),
+                config.get(READERS),
+                config.get(CATCHUP));
+    }
+
+    private static RaftConfig.StorageConfig storage(ResolvedConfig config) {
+        return new RaftConfig.StorageConfig(
+                config.get(FLUSH),
+                segmentBytes(config.get(SEGMENT_SIZE), config.get(MAX_BYTES)),
+                config.get(MAX_BYTES),
+                new RaftConfig.ScrubConfig(config.get(SCRUB_INTERVAL), config.get(SCRUB_RATE)));
+    }
+
+    /**
+     * Limits the segment size to an eighth of the maximum log size, because a log of only one or two segments could not
+     * free space.
+     */
+    static long segmentBytes(long wanted, long logBytesMax) {
+        return logBytesMax == 0 ? wanted : Math.min(wanted, Math.max(MIB, logBytesMax / 8));
+    }
+}

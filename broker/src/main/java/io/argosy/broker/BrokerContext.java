@@ -1,0 +1,94 @@
+package io.argosy.broker;
+
+import io.argosy.broker.state.store.StoreClosedException;
+import io.argosy.raft.GroupClock;
+import io.argosy.raft.RaftConfig;
+import io.argosy.raft.ReplicaId;
+import io.argosy.raft.node.FatalErrorHandler;
+import io.argosy.server.listener.ClientPortTls;
+import io.argosy.server.process.ServerStartException;
+import io.argosy.wire.auth.ClusterSecret;
+import io.argosy.wire.auth.PeerCredentials;
+import io.argosy.wire.auth.PeerProver;
+import java.io.IOException;
+import java.security.GeneralSecurityException;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The dependencies that all broker components share: configuration, clocks, a random generator and credentials. */
+final class BrokerContext {
+
+    private static final Logger log = LoggerFactory.getLogger(BrokerContext.class);
+
+    private static final Duration PROOF_TIMEOUT = Duration.ofSeconds(5);
+
+    final BrokerConfig config;
+    final ReplicaId self;
+    final RaftConfig raftConfig;
+    final LongSupplier nanoClock = System::nanoTime;
+    final GroupClock clock;
+    final SecureRandom random = new SecureRandom();
+    final ClusterSecret secret;
+    final PeerCredentials credentials;
+    final PeerProver prover;
+    final ClientPortTls clientTls;
+    final FatalErrorHandler failure;
+
+    /**
+     * Loads the secret and certificate files that the configuration names.
+     *
+     * @param failure called when the replica cannot continue
+     * @throws ServerStartException if a file is unusable
+     */
+    BrokerContext(BrokerConfig config, InstantSource wallClock, FatalErrorHandler failure) {
+        this.config = config;
+        this.self = new ReplicaId(config.replica());
+        this.raftConfig = config.raftConfig();
+        this.clock = new GroupClock(wallClock, nanoClock);
+        this.secret = secret(config);
+        this.credentials = credentials(config, secret, random);
+        this.prover = new PeerProver(credentials, config.group() + "/" + self, random, PROOF_TIMEOUT);
+        this.clientTls = clientTls(config, credentials, clock, random);
+        this.failure = failure;
+    }
+
+    /** Stops the replica after a fatal error. A closed store is not one: the replica is already stopping. */
+    void onFatalError(Throwable cause) {
+        if (cause instanceof StoreClosedException) {
+            log.debug("a task was cancelled by shutdown replica={}", self, cause);
+            return;
+        }
+        log.error("the replica cannot continue replica={}", self, cause);
+        failure.failed(FatalErrorHandler.BROKEN, cause);
+    }
+
+    private static PeerCredentials credentials(BrokerConfig config, ClusterSecret secret, SecureRandom random) {
+        try {
+            return PeerCredentials.of(
+                    secret, config.tls().peerFiles(), config.tls().peers(), random);
+        } catch (IOException | GeneralSecurityException e) {
+            throw ServerStartException.badFile("certificate, key and CA for other servers", e);
+        }
+    }
+
+    private static ClientPortTls clientTls(
+            BrokerConfig config, PeerCredentials credentials, InstantSource clock, SecureRandom random) {
+        try {
+            return ClientPortTls.of(config.tls(), credentials.tls(), "argosy-broker", clock.instant(), random);
+        } catch (IOException e) {
+            throw ServerStartException.badFile("certificate and key for clients", e);
+        }
+    }
+
+    private static ClusterSecret secret(BrokerConfig config) {
+        try {
+            return ClusterSecret.load(config.secretFile());
+        } catch (IOException | IllegalArgumentException e) {
+            throw ServerStartException.badFile("the cluster secret", e);
+        }
+    }
+}

@@ -1,0 +1,137 @@
+package io.argosy.broker;
+
+import io.argosy.broker.leader.retention.LogCapacity;
+import io.argosy.broker.leader.retention.LogSizeLimit;
+import io.argosy.broker.protocol.admin.ReplicaStopReports;
+import io.argosy.broker.state.store.RocksStateStore;
+import io.argosy.broker.state.store.StateCorruptionPolicy;
+import io.argosy.broker.state.store.StateStoreException;
+import io.argosy.raft.RaftConfig;
+import io.argosy.raft.ReplicaId;
+import io.argosy.raft.StateMachine;
+import io.argosy.raft.node.FatalErrorHandler;
+import io.argosy.raft.storage.CorruptStoreException;
+import io.argosy.raft.storage.Disk;
+import io.argosy.raft.storage.DiskFullException;
+import io.argosy.raft.storage.LocalStore;
+import io.argosy.server.process.ComponentLifecycle;
+import io.argosy.server.process.ExitCode;
+import io.argosy.server.process.ServerStartException;
+import java.io.IOException;
+import java.util.Optional;
+import java.util.UUID;
+
+/** The open data directory of a broker, with the Raft log and the state store. */
+final class BrokerDataDirectory {
+
+    final Disk disk;
+    final LocalStore store;
+    final StoreHolder handOver;
+    final RocksStateStore state;
+    final LogSizeLimit logLimit;
+
+    /**
+     * Opens the log and the state store.
+     *
+     * @throws ServerStartException if the directory is unusable; its message says how to fix the problem
+     */
+    BrokerDataDirectory(BrokerContext ground, Disk disk, ReplicaStopReports stops, ComponentLifecycle lifecycle) {
+        BrokerConfig config = ground.config;
+        this.disk = disk;
+        logLimit =
+                new LogSizeLimit(config.raft().storage().maxBytes(), LogCapacity.freeSpace(disk, config.dataFolder()));
+        store = openStore(config, ground.raftConfig, disk);
+        handOver = new StoreHolder(store);
+        lifecycle.onStop("store", handOver);
+        state = openState(
+                config, new StateCorruptionPolicy(() -> canRebuildState(store, ground.self), ground.clock, e -> {
+                    stops.announce(
+                            ground.self.value(),
+                            FatalErrorHandler.STATE_DAMAGED,
+                            "its state store files are corrupt; the next start moves them aside and rebuilds the state");
+                    ground.failure.failed(FatalErrorHandler.STATE_DAMAGED, e);
+                }));
+        lifecycle.onStop("state", state);
+    }
+
+    private static LocalStore openStore(BrokerConfig config, RaftConfig raftConfig, Disk disk) {
+        try {
+            return LocalStore.open(disk, config.dataFolder(), raftConfig.storage(), UUID::randomUUID);
+        } catch (Disk.StoreLockedException e) {
+            throw new ServerStartException(
+                    ExitCode.DATA_FOLDER_IN_USE,
+                    "data directory " + config.dataFolder()
+                            + " is in use by another process; each replica needs its own",
+                    e);
+        } catch (CorruptStoreException e) {
+            throw refused(config, e);
+        } catch (DiskFullException e) {
+            throw diskFull(config, e);
+        } catch (IOException e) {
+            throw new ServerStartException(
+                    ExitCode.START_FAILED, "cannot open data directory " + config.dataFolder() + ": " + e, e);
+        }
+    }
+
+    static ServerStartException refused(BrokerConfig config, CorruptStoreException e) {
+        return new ServerStartException(
+                ExitCode.DATA_FOLDER_REFUSED,
+                "data directory " + config.dataFolder() + " must not be used: " + e.getMessage()
+                        + " To replace this replica, start a new one with an unused id and an empty data directory,"
+                        + " then run: argosy raft replace --replica " + config.replica()
+                        + " --with ID --peer HOST:PORT",
+                e);
+    }
+
+    static ServerStartException diskFull(BrokerConfig config, Exception e) {
+        return new ServerStartException(
+                ExitCode.DISK_FULL,
+                "the disk of data directory " + config.dataFolder()
+                        + " is full: free space on it, then start the broker again (" + e.getMessage() + ")",
+                e);
+    }
+
+    private static RocksStateStore openState(BrokerConfig config, StateCorruptionPolicy damage) {
+        try {
+            return RocksStateStore.open(
+                    config.dataFolder().resolve("state"), config.memory().stateBytes(), damage);
+        } catch (StateMachine.NoSpaceException e) {
+            throw diskFull(config, e);
+        } catch (StateStoreException e) {
+            throw new ServerStartException(ExitCode.DATA_FOLDER_REFUSED, String.valueOf(e.getMessage()), e);
+        }
+    }
+
+    /** Returns whether the state can be rebuilt from an untrimmed log, a local snapshot or another voter's snapshot. */
+    private static boolean canRebuildState(LocalStore store, ReplicaId self) {
+        return store.log().firstIndex() == 1
+                || store.publishedSnapshot().isPresent()
+                || store.membership()
+                        .filter(group -> group.voters().stream()
+                                .anyMatch(voter -> !voter.id().equals(self)))
+                        .isPresent();
+    }
+
+    /** Owns the Raft store, and closes it on shutdown, until the Raft node takes ownership. */
+    static final class StoreHolder implements AutoCloseable {
+
+        private Optional<LocalStore> store;
+
+        StoreHolder(LocalStore store) {
+            this.store = Optional.of(store);
+        }
+
+        LocalStore take() {
+            LocalStore taken = store.orElseThrow();
+            store = Optional.empty();
+            return taken;
+        }
+
+        @Override
+        public void close() throws IOException {
+            if (store.isPresent()) {
+                store.get().close();
+            }
+        }
+    }
+}

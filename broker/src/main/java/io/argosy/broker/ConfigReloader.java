@@ -1,0 +1,126 @@
+package io.argosy.broker;
+
+import io.argosy.broker.leader.retention.LogSizeLimit;
+import io.argosy.broker.leader.retention.RetentionConfig;
+import io.argosy.proto.v1.AdminCode;
+import io.argosy.proto.v1.AdminStatus;
+import io.argosy.proto.v1.ReloadResponse;
+import io.argosy.proto.v1.ReloadedKey;
+import io.argosy.raft.RaftStatus;
+import io.argosy.raft.node.RaftServer;
+import io.argosy.server.config.ConfigException;
+import io.argosy.server.config.ConfigKey;
+import io.argosy.server.config.ResolvedConfig;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reloads the configuration at runtime. A change of {@code raft.maxBytes} takes effect immediately. Other changed keys
+ * are reported as needing a restart.
+ */
+final class ConfigReloader {
+
+    private static final Logger log = LoggerFactory.getLogger(ConfigReloader.class);
+
+    /**
+     * The source of a process's configuration.
+     *
+     * @param again reads the configuration again, and throws {@link ConfigException} if it is invalid
+     */
+    record ConfigSource(ResolvedConfig atStart, Supplier<ResolvedConfig> again) {}
+
+    private final Optional<ConfigSource> source;
+    private final LogSizeLimit limit;
+    private final RaftServer raft;
+    private final long segmentBytes;
+
+    /**
+     * Creates the reloader.
+     *
+     * @param source the configuration source; empty for an embedded broker
+     */
+    ConfigReloader(Optional<ConfigSource> source, ReplicaComponents replica, RaftServer raft) {
+        this.source = source;
+        this.limit = replica.folder.logLimit;
+        this.raft = raft;
+        this.segmentBytes = replica.ground.raftConfig.storage().segmentBytes();
+    }
+
+    /** Reloads the configuration. Synchronized, because the size limit is updated in both Raft and retention. */
+    synchronized ReloadResponse reload(boolean mayDelete) {
+        if (source.isEmpty()) {
+            return rejection("this broker is embedded in another program, such as 'argosy dev', and has no"
+                    + " configuration file to reload");
+        }
+        ResolvedConfig now;
+        try {
+            now = source.get().again.get();
+            var unused = BrokerConfigKeys.configOf(now);
+        } catch (ConfigException e) {
+            return rejection(
+                    "nothing was changed because the configuration is invalid: " + String.join("; ", e.problems()));
+        }
+        ReloadResponse.Builder answer = ReloadResponse.newBuilder().setStatus(AdminStatus.getDefaultInstance());
+        long maxBytes = now.get(BrokerConfigKeys.MAX_BYTES);
+        if (maxBytes != limit.maxBytes()) {
+            boolean atOnce = suitsSegments(maxBytes);
+            Optional<String> loss = atOnce && !mayDelete ? loss(maxBytes) : Optional.empty();
+            if (loss.isPresent()) {
+                return answer.setWouldDelete(loss.get()).build();
+            }
+            answer.addKeys(
+                    key(BrokerConfigKeys.MAX_BYTES, limit.maxBytes(), maxBytes).setNeedsRestart(!atOnce));
+            if (atOnce) {
+                log.info("configuration reloaded raft.maxBytes={} before={}", maxBytes, limit.maxBytes());
+                raft.limitLog(maxBytes);
+                limit.set(maxBytes);
+            }
+        }
+        BrokerConfigKeys.ALL.stream()
+                .filter(key -> !key.equals(BrokerConfigKeys.MAX_BYTES))
+                .forEach(key -> changed(key, source.get().atStart, now).ifPresent(answer::addKeys));
+        return answer.build();
+    }
+
+    /** Returns whether the limit works with the current segment size, which is fixed at startup. */
+    private boolean suitsSegments(long maxBytes) {
+        return BrokerConfigKeys.segmentBytes(segmentBytes, maxBytes) == segmentBytes;
+    }
+
+    /** Returns a warning if the new limit would delete messages that the current limit retains. */
+    private Optional<String> loss(long maxBytes) {
+        RaftStatus status = raft.status();
+        long room = limit.capacityWith(maxBytes).logBytesMax(status.logBytes(), status.spareBytes());
+        long kept = (long) (RetentionConfig.TRIM_SHARE * room);
+        return status.logBytes() >= kept && room < limit.logBytesMax(status.logBytes(), status.spareBytes())
+                ? Optional.of("the log has " + status.logBytes() + " bytes and would keep less than " + kept
+                        + " with raft.maxBytes "
+                        + BrokerConfigKeys.MAX_BYTES.type().write(maxBytes)
+                        + ": the oldest messages would be deleted, even if unread")
+                : Optional.empty();
+    }
+
+    private static <T> Optional<ReloadedKey.Builder> changed(
+            ConfigKey<T> key, ResolvedConfig before, ResolvedConfig now) {
+        return before.get(key).equals(now.get(key))
+                ? Optional.empty()
+                : Optional.of(key(key, before.get(key), now.get(key)).setNeedsRestart(true));
+    }
+
+    private static <T> ReloadedKey.Builder key(ConfigKey<T> key, T before, T now) {
+        return ReloadedKey.newBuilder()
+                .setName(key.name())
+                .setBefore(key.type().write(before))
+                .setNow(key.type().write(now));
+    }
+
+    private static ReloadResponse rejection(String why) {
+        return ReloadResponse.newBuilder()
+                .setStatus(AdminStatus.newBuilder()
+                        .setCode(AdminCode.ADMIN_CODE_FAILED_PRECONDITION)
+                        .setMessage(why))
+                .build();
+    }
+}

@@ -1,0 +1,110 @@
+package io.argosy.broker;
+
+import io.argosy.raft.node.FatalErrorHandler;
+import io.argosy.server.config.SecretFileChecker;
+import io.argosy.server.doctor.SystemCheckResult;
+import io.argosy.server.process.ServerStartException;
+import io.argosy.wire.auth.ClusterSecret;
+import io.argosy.wire.tls.PeerFiles;
+import io.argosy.wire.tls.PemFiles;
+import io.argosy.wire.tls.ServerTlsConfig;
+import java.io.IOException;
+import java.security.GeneralSecurityException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** Checks the cluster secret file, and that the certificates match their keys and the replica's addresses. */
+record CredentialFileChecks(BrokerConfig config, Map<String, String> environment, InstantSource clock) {
+
+    private static final Duration ENDS_SOON = Duration.ofDays(30);
+
+    List<SystemCheckResult> all() {
+        ServerTlsConfig tls = config.tls();
+        List<SystemCheckResult> all = new ArrayList<>(List.of(
+                secret(),
+                certificate("client", tls.files(), new ServerTlsConfig(tls.files(), tls.peers())),
+                certificate(
+                        "peer",
+                        tls.peerFiles().map(PeerFiles::own),
+                        new ServerTlsConfig(
+                                Optional.empty(), Optional.empty(), tls.clients(), tls.peers(), tls.peerFiles()))));
+        if (all.stream().noneMatch(SystemCheckResult::isProblem)) {
+            refusedAtStart().ifPresent(all::add);
+        }
+        return all;
+    }
+
+    private SystemCheckResult secret() {
+        SystemCheckResult fine = SystemCheckResult.fine(
+                "cluster secret", config.secretFile().toString(), "random, and not readable by other users");
+        try {
+            var unused = ClusterSecret.load(config.secretFile());
+        } catch (IOException | IllegalArgumentException e) {
+            return fine.problemIf(
+                    true,
+                    String.valueOf(ServerStartException.badFile("it", e).getMessage()),
+                    "copy it from another server, or for a new cluster: argosy cluster secret --new "
+                            + config.secretFile());
+        }
+        SecretFileChecker file = new SecretFileChecker(config.secretFile(), environment);
+        Optional<String> weak = file.warning();
+        return fine.problemIf(
+                        file.mistake().isPresent(),
+                        "all users of this machine can read the secret, which grants full access to the cluster",
+                        "chmod o= " + config.secretFile())
+                .adviceIf(
+                        weak.isPresent(),
+                        weak.orElse(""),
+                        "see docs/operate/authentication.md#rotate-the-cluster-secret");
+    }
+
+    /**
+     * Checks one certificate.
+     *
+     * @param alone TLS settings that contain only this certificate
+     */
+    private SystemCheckResult certificate(String port, Optional<PemFiles> files, ServerTlsConfig alone) {
+        String check = port + " certificate";
+        String wanted = "valid, and matching its key and address";
+        if (files.isEmpty()) {
+            return SystemCheckResult.fine(check, "generated at startup", wanted);
+        }
+        String fix = "set " + port + ".tlsCertificate and " + port + ".tlsKey to a new pair: argosy tls init --help";
+        String name = files.get().certificateChain().toString();
+        try {
+            Instant end = files.get().read().chain().get(0).getNotAfter().toInstant();
+            List<String> refusals = BrokerMain.certificateWarnings(config.withTls(alone));
+            return SystemCheckResult.fine(check, name + ", until " + end, wanted)
+                    .problemIf(end.isBefore(clock.instant()), "the certificate has expired", fix)
+                    .problemIf(!refusals.isEmpty(), String.join("; ", refusals), fix)
+                    .adviceIf(
+                            end.isBefore(clock.instant().plus(ENDS_SOON)),
+                            "the certificate expires within " + ENDS_SOON.toDays() + " days",
+                            fix);
+        } catch (IOException | GeneralSecurityException e) {
+            return SystemCheckResult.fine(check, name, wanted)
+                    .problemIf(
+                            true,
+                            String.valueOf(ServerStartException.badFile("it", e).getMessage()),
+                            fix);
+        } catch (ServerStartException e) {
+            return SystemCheckResult.fine(check, name, wanted).problemIf(true, String.valueOf(e.getMessage()), fix);
+        }
+    }
+
+    /** Checks the other files that the broker reads at startup, such as the CA for user certificates. */
+    private Optional<SystemCheckResult> refusedAtStart() {
+        try {
+            var unused = new BrokerContext(config, clock, FatalErrorHandler.HALT);
+            return Optional.empty();
+        } catch (ServerStartException e) {
+            return Optional.of(SystemCheckResult.fine("files", "rejected at startup", "readable")
+                    .problemIf(true, String.valueOf(e.getMessage()), "correct the file, or the key that names it"));
+        }
+    }
+}

@@ -1,0 +1,139 @@
+package io.argosy.broker;
+
+import io.argosy.broker.leader.retention.LogRetention;
+import io.argosy.broker.state.store.BrokerStateMachine;
+import io.argosy.wire.grpc.DaemonThreads;
+import java.time.Instant;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+
+/**
+ * Runs periodic tasks that may block on disk I/O. It flushes the applied state, so that a restart replays little (D10:
+ * after 256 MiB of applied log, or after a minute with changes), and enforces retention. Retention is checked both on a
+ * timer and by bytes written, because a fast producer can fill the log between two ticks.
+ */
+final class MaintenanceScheduler implements AutoCloseable {
+
+    static final long FLUSH_BYTES = 256L << 20;
+    static final long FLUSH_NANOS = TimeUnit.MINUTES.toNanos(1);
+    /** The flush interval while the disk is full. A successful flush shows that space is available again. */
+    private static final long FULL_RETRY_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+    private static final long CHECK_MILLIS = 500;
+    private static final long RETENTION_NANOS = TimeUnit.SECONDS.toNanos(5);
+    /** The time that the log gets to drop segments before retention is checked again. */
+    private static final long DROP_MILLIS = 20;
+
+    private final BrokerStateMachine machine;
+    private final LogRetention retention;
+    private final Runnable sample;
+    private final LongSupplier nanoClock;
+    private final Consumer<Throwable> onFatal;
+    private final ScheduledThreadPoolExecutor thread;
+    private final AtomicBoolean retentionRequested = new AtomicBoolean();
+    private long flushedNanos;
+    private long retentionNanos;
+
+    /**
+     * Creates the scheduler.
+     *
+     * @param sample a task that runs twice a second
+     * @param onFatal stops the replica, because a store that cannot be flushed cannot be trusted
+     */
+    MaintenanceScheduler(
+            BrokerStateMachine machine,
+            LogRetention retention,
+            Runnable sample,
+            LongSupplier nanoClock,
+            Consumer<Throwable> onFatal) {
+        this.machine = machine;
+        this.retention = retention;
+        this.sample = sample;
+        this.nanoClock = nanoClock;
+        this.onFatal = onFatal;
+        this.flushedNanos = nanoClock.getAsLong();
+        this.retentionNanos = flushedNanos;
+        this.thread = new ScheduledThreadPoolExecutor(1, DaemonThreads.named("housekeeping"));
+        thread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+    }
+
+    void start() {
+        var unused = thread.scheduleWithFixedDelay(
+                () -> runOrStop(() -> check(nanoClock.getAsLong())), CHECK_MILLIS, CHECK_MILLIS, TimeUnit.MILLISECONDS);
+        machine.onApplied(entries -> {
+            if (retention.isCheckDueAfter(entries) && retentionRequested.compareAndSet(false, true)) {
+                schedule(0, () -> {
+                    retentionRequested.set(false);
+                    checkRetention();
+                });
+            }
+        });
+    }
+
+    private void schedule(long delayMillis, Runnable task) {
+        try {
+            var unused = thread.schedule(() -> runOrStop(task), delayMillis, TimeUnit.MILLISECONDS);
+        } catch (RejectedExecutionException e) {
+            // The replica is shutting down but is still applying its last entries.
+        }
+    }
+
+    private void runOrStop(Runnable task) {
+        try {
+            task.run();
+        } catch (RuntimeException | Error e) {
+            onFatal.accept(e);
+        }
+    }
+
+    private void checkRetention() {
+        retentionNanos = nanoClock.getAsLong();
+        retention.check();
+        if (retention.isDeletingSegments()) {
+            schedule(DROP_MILLIS, this::checkRetention);
+        }
+    }
+
+    private void check(long nowNanos) {
+        sample.run();
+        if (flushIsDue(nowNanos - flushedNanos)) {
+            machine.flush();
+            flushedNanos = nowNanos;
+        }
+        // Check more often when space is short, because a full log rejects sends until the next check.
+        if (retention.isShortOfSpace() || nowNanos - retentionNanos >= RETENTION_NANOS) {
+            checkRetention();
+        }
+    }
+
+    /** Runs {@link LogRetention#deleteWhatIsOld} on the housekeeping thread. Callable from any thread. */
+    CompletableFuture<Boolean> deleteWhatIsOld(Instant time) {
+        return CompletableFuture.supplyAsync(() -> retention.deleteWhatIsOld(time), thread);
+    }
+
+    private boolean flushIsDue(long sinceLastNanos) {
+        if (!machine.hasSpace()) {
+            return sinceLastNanos >= FULL_RETRY_NANOS;
+        }
+        long bytes = machine.unflushedBytes();
+        return bytes >= FLUSH_BYTES || (bytes > 0 && sinceLastNanos >= FLUSH_NANOS);
+    }
+
+    /** Waits for a flush or retention check in progress. */
+    @Override
+    public void close() {
+        thread.shutdown();
+        try {
+            if (!thread.awaitTermination(1, TimeUnit.MINUTES)) {
+                throw new IllegalStateException("the state store has been flushing for a minute");
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

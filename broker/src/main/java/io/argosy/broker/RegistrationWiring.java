@@ -1,0 +1,114 @@
+package io.argosy.broker;
+
+import io.argosy.broker.leader.LeaderLayer;
+import io.argosy.broker.leader.core.Leadership.View;
+import io.argosy.broker.protocol.registration.NameServerRegistrar;
+import io.argosy.broker.protocol.registration.RegistrarConfig;
+import io.argosy.broker.protocol.registration.RegistrationAgeTracker;
+import io.argosy.broker.protocol.registration.ReportedRaftState;
+import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.command.ConsumerGroupSettings;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.proto.v1.GroupRetries;
+import io.argosy.raft.RaftStatus;
+import io.argosy.server.config.HostPort;
+import io.argosy.server.process.ComponentLifecycle;
+import io.argosy.server.session.ClientSettingsPolicy;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** Connects the broker's state to the {@link NameServerRegistrar}, which reports it to the name servers. */
+final class RegistrationWiring {
+
+    final NameServerRegistrar registrar;
+    private final ReplicaComponents replica;
+    private final LeaderLayer leading;
+    private final BrokerListeners ports;
+
+    RegistrationWiring(
+            ReplicaComponents replica, LeaderLayer leading, BrokerListeners ports, ComponentLifecycle lifecycle) {
+        this.replica = replica;
+        this.leading = leading;
+        this.ports = ports;
+        BrokerContext ground = replica.ground;
+        BrokerConfig config = ground.config;
+        registrar = lifecycle.add(
+                "registrar",
+                new NameServerRegistrar(
+                        new RegistrarConfig(
+                                config.replica(),
+                                replica.transport.incarnation(),
+                                config.topics().autoCreate(),
+                                config.nameServers(),
+                                config.registrationHeartbeat()),
+                        () -> ports.directory.advertised(replica.node.status()),
+                        replica.state.topics(),
+                        replica.namespaces::toProto,
+                        () -> retries(replica.state),
+                        this::standing,
+                        new RegistrationAgeTracker(config.dataFolder(), ground.nanoClock, ground.clock),
+                        ground.prover));
+        replica.metrics.registration(
+                config.nameServers().stream().map(HostPort::toString).toList(),
+                registrar::isAcceptedBy,
+                registrar::isSecretRejectedBy);
+    }
+
+    private static List<GroupRetries> retries(ReplicatedState state) {
+        List<GroupRetries> all = new ArrayList<>();
+        for (String name : state.progress().groups()) {
+            ConsumerGroupSettings settings = state.progress().settings(name);
+            ClientSettingsPolicy own = BrokerListeners.settingsOf(settings);
+            List<String> begun = settings.startsAtTheEnd()
+                    ? state.progress().receivedTopics(name).stream()
+                            .flatMap(topicId -> state.topics().topic(topicId).stream())
+                            .map(TopicView::name)
+                            .toList()
+                    : List.of();
+            if (!own.equals(ClientSettingsPolicy.DEFAULT) || !begun.isEmpty()) {
+                GroupRetries.Builder told = GroupRetries.newBuilder()
+                        .setGroup(name)
+                        .setAttempts(own.deliveryAttempts())
+                        .addAllBegunTopics(begun);
+                own.redeliveryDelays().forEach(delay -> told.addDelaysMillis(delay.toMillis()));
+                all.add(told.build());
+            }
+        }
+        return all;
+    }
+
+    /** Starts registering with the name servers and reporting each change. */
+    void start() {
+        leading.leadership().onChange(registrar::standingChanged);
+        ports.catchingUp.whenOver(registrar::standingChanged);
+        replica.namespaces.onChange(registrar::sendFullState);
+        replica.state.topics().lifecycle().onChange(registrar::sendFullState);
+        registrar.start();
+        replica.otherGroups.start();
+    }
+
+    /**
+     * Returns the Raft state to register. Returns empty if this replica is not a member, or is still catching up with a
+     * leader. Only a leader that is ready to serve claims the term.
+     */
+    private Optional<ReportedRaftState> standing() {
+        View view = leading.leadership().view();
+        if (!ports.joining.isOpen()
+                || replica.transport.copyRejection().isPresent()
+                || !(view.self() || ports.catchingUp.shouldRegister())) {
+            return Optional.empty();
+        }
+        RaftStatus status = replica.node.status();
+        boolean member =
+                status.membership().flatMap(m -> m.member(status.self())).isPresent();
+        return status.groupUuid()
+                .filter(uuid -> member)
+                .map(uuid -> new ReportedRaftState(
+                        replica.ground.config.group(),
+                        uuid,
+                        replica.folder.store.recoveryEpoch(),
+                        status.term(),
+                        view.self() && view.term() == status.term()));
+    }
+}

@@ -1,0 +1,239 @@
+package io.argosy.broker;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.leader.quota.TrafficDirection;
+import io.argosy.broker.leader.quota.UserQuota;
+import io.argosy.broker.leader.quota.UserQuotaRegistry;
+import io.argosy.broker.log.search.MessageSearchHit;
+import io.argosy.broker.protocol.remoting.MessageLookupSource;
+import io.argosy.broker.state.filter.MessageFilter;
+import io.argosy.broker.state.message.DeliveryEncoder;
+import io.argosy.broker.state.message.DeliveryMetadata;
+import io.argosy.broker.state.queue.QueueIndex;
+import io.argosy.broker.state.queue.QueueReader;
+import io.argosy.broker.state.queue.StoredMessage;
+import io.argosy.broker.state.topic.TopicCatalog;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.proto.v2.Message;
+import io.argosy.server.listener.ByteBudget;
+import io.argosy.wire.access.AuthenticationResult;
+import io.argosy.wire.grpc.BlockingRpcExecutor;
+import io.argosy.wire.name.HostPortFormat;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+
+/**
+ * Looks up messages for remoting clients, on a small pool whose threads exit when idle. Each caller has its own queue
+ * and uses at most one thread. The messages found count toward the caller's quotas.
+ */
+final class RemotingMessageFinder implements MessageLookupSource, AutoCloseable {
+
+    private static final int THREADS = 2;
+
+    /** The identity for the broker's own lookups. Its queue name cannot collide with a user name or host. */
+    private static final Searcher BROKER = new Searcher("", "this broker");
+
+    /** The maximum number of queued searches per caller. */
+    private static final int WAITING_MAX = 64;
+
+    private final CompletableFuture<LocalMessageSearch> searching;
+    private final TopicCatalog topics;
+    private final QueueIndex queues;
+    private final QueueReader reader;
+    private final DeliveryEncoder encoder;
+    private final ByteBudget answers;
+    private final UserQuotaRegistry quotas;
+    private final LongSupplier nanoClock;
+    private final BlockingRpcExecutor threads = new BlockingRpcExecutor("classic-search", THREADS, WAITING_MAX);
+
+    /**
+     * The caller of a search.
+     *
+     * @param queue the name of the caller's task queue: the user, or the host for a client without a user
+     */
+    private record Searcher(String user, String queue) {}
+
+    /**
+     * Creates the finder.
+     *
+     * @param searching the search service, which is available before the first request
+     * @param answers the memory budget for responses, which is checked before each search
+     */
+    RemotingMessageFinder(
+            CompletableFuture<LocalMessageSearch> searching,
+            TopicCatalog topics,
+            QueueIndex queues,
+            QueueReader reader,
+            DeliveryEncoder encoder,
+            ByteBudget answers,
+            UserQuotaRegistry quotas,
+            LongSupplier nanoClock) {
+        this.searching = searching;
+        this.topics = topics;
+        this.queues = queues;
+        this.reader = reader;
+        this.encoder = encoder;
+        this.answers = answers;
+        this.quotas = quotas;
+        this.nanoClock = nanoClock;
+    }
+
+    /** A lookup of messages in one topic. */
+    @FunctionalInterface
+    private interface TopicLookup {
+        List<Message> in(TopicView topic) throws InvalidProtocolBufferException;
+    }
+
+    @Override
+    public MessageLookupSource forCaller(String user, String address) {
+        Searcher searcher = new Searcher(user, user.isEmpty() ? "host " + HostPortFormat.host(address) : user);
+        return new MessageLookupSource() {
+            @Override
+            public void find(Query query, Consumer<List<Message>> answer, Consumer<String> failed) {
+                findFor(searcher, query, answer, failed);
+            }
+
+            @Override
+            public void at(
+                    String topic, int queueId, long offset, Consumer<List<Message>> answer, Consumer<String> failed) {
+                readFor(searcher, topic, queueId, offset, answer, failed);
+            }
+        };
+    }
+
+    @Override
+    public void find(Query query, Consumer<List<Message>> answer, Consumer<String> failed) {
+        findFor(BROKER, query, answer, failed);
+    }
+
+    @Override
+    public void at(String topic, int queueId, long offset, Consumer<List<Message>> answer, Consumer<String> failed) {
+        readFor(BROKER, topic, queueId, offset, answer, failed);
+    }
+
+    private void findFor(Searcher searcher, Query query, Consumer<List<Message>> answer, Consumer<String> failed) {
+        look(
+                searcher,
+                query.topic(),
+                topic -> {
+                    List<Message> messages = new ArrayList<>();
+                    for (MessageSearchHit each : searching
+                            .join()
+                            .find(new io.argosy.broker.log.search.MessageSearchQuery(
+                                    query.id(),
+                                    Set.of(topic.topicId()),
+                                    query.key(),
+                                    MessageFilter.ofTags("*"),
+                                    query.fromMillis(),
+                                    query.toMillis(),
+                                    true,
+                                    query.max(),
+                                    ""))
+                            .messages()) {
+                        // Skip delayed and half messages, which have no queue offset yet.
+                        if (each.offset().isPresent() && each.topicId() == topic.topicId()) {
+                            messages.add(message(
+                                    each.bytes(), each.queueId(), each.offset().getAsLong(), each.storedMillis()));
+                        }
+                    }
+                    return messages;
+                },
+                answer,
+                failed);
+    }
+
+    private void readFor(
+            Searcher searcher,
+            String topic,
+            int queueId,
+            long offset,
+            Consumer<List<Message>> answer,
+            Consumer<String> failed) {
+        look(
+                searcher,
+                topic,
+                found -> {
+                    List<Message> messages = new ArrayList<>();
+                    if (found.hasQueue(queueId) && offset >= queues.minOffset(found.topicId(), queueId)) {
+                        for (StoredMessage each : reader.read(
+                                        queues.locate(found.topicId(), queueId, offset, 1), Integer.MAX_VALUE)
+                                .join()) {
+                            messages.add(message(each.bytes(), queueId, each.offset(), each.timestampMillis()));
+                        }
+                    }
+                    return messages;
+                },
+                answer,
+                failed);
+    }
+
+    private Message message(ByteBuffer bytes, int queueId, long offset, long storedMillis)
+            throws InvalidProtocolBufferException {
+        return Message.parseFrom(encoder.message(bytes, DeliveryMetadata.pulled("", queueId, offset, storedMillis)));
+    }
+
+    private void look(
+            Searcher searcher,
+            String topic,
+            TopicLookup look,
+            Consumer<List<Message>> answer,
+            Consumer<String> failed) {
+        try {
+            threads.executeFor(searcher.queue, () -> {
+                // Checked here and not on arrival, because the searches ahead in the queue are charged first.
+                Optional<UserQuota> quota = quotas.of(() -> new AuthenticationResult(searcher.user, ""));
+                Optional<BrokerError> overQuota =
+                        quota.flatMap(own -> own.exhausted(TrafficDirection.OUT, nanoClock.getAsLong())
+                                .map(usedUp -> own.reject(usedUp.quota())));
+                if (overQuota.isPresent()) {
+                    failed.accept(overQuota.get().text());
+                    return;
+                }
+                if (answers.of(searcher.user).isFull()) {
+                    failed.accept("the memory for responses to clients is exhausted; try again");
+                    return;
+                }
+                List<Message> messages = List.of();
+                try {
+                    Optional<TopicView> found = topics.topic(topic);
+                    if (found.isPresent()) {
+                        messages = look.in(found.get());
+                    }
+                } catch (InvalidProtocolBufferException | RuntimeException e) {
+                    failed.accept("messages cannot be looked up now: " + e.getMessage());
+                    return;
+                }
+                if (quota.isPresent()) {
+                    long bytes = messages.stream()
+                            .mapToLong(Message::getSerializedSize)
+                            .sum();
+                    quota.get().take(TrafficDirection.OUT, messages.size(), bytes, nanoClock.getAsLong());
+                }
+                answer.accept(messages);
+            });
+        } catch (RejectedExecutionException e) {
+            failed.accept("too many searches are queued; try again");
+        }
+    }
+
+    /**
+     * Returns an executor for other lookups on behalf of remoting clients. It rejects tasks while its queue is full.
+     */
+    Executor thread() {
+        return task -> threads.executeFor(BROKER.queue, task);
+    }
+
+    @Override
+    public void close() {
+        threads.close();
+    }
+}

@@ -1,0 +1,104 @@
+package io.argosy.broker;
+
+import io.argosy.broker.protocol.admin.AdminDependencies;
+import io.argosy.proto.v1.ReplicaAddress;
+import io.argosy.raft.RaftMember;
+import io.argosy.raft.RaftStatus;
+import io.argosy.raft.ReplicaId;
+import io.argosy.server.config.HostPort;
+import java.net.InetSocketAddress;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/**
+ * Looks up the addresses of the group's replicas: in the configuration, or in the Raft membership for replicas that
+ * were added later. Removed replicas are not advertised.
+ */
+final class ReplicaAddressBook {
+
+    private static final String CLIENT = AdminDependencies.SERVICE_CLIENT;
+    private static final String ADMIN = AdminDependencies.SERVICE_ADMIN;
+
+    private final BrokerConfig config;
+    private final Map<ReplicaId, InetSocketAddress> peers;
+    private final Supplier<RaftStatus> status;
+
+    /**
+     * Creates the lookup.
+     *
+     * @param peers the configured peer addresses, with overrides applied
+     */
+    ReplicaAddressBook(BrokerConfig config, Map<ReplicaId, InetSocketAddress> peers, Supplier<RaftStatus> status) {
+        this.config = config;
+        this.peers = Map.copyOf(peers);
+        this.status = status;
+    }
+
+    Optional<InetSocketAddress> peer(ReplicaId id) {
+        return Optional.ofNullable(peers.get(id))
+                .or(() -> member(id)
+                        .map(RaftMember::peerAddress)
+                        .filter(address -> !address.isEmpty())
+                        .map(HostPort::parse)
+                        .map(address -> InetSocketAddress.createUnresolved(address.host(), address.port())));
+    }
+
+    Optional<HostPort> admin(ReplicaId id) {
+        return Optional.ofNullable(config.replicas().get(id.value()))
+                .map(ReplicaAddresses::admin)
+                .or(() -> member(id).flatMap(m -> service(m, ADMIN)));
+    }
+
+    /**
+     * Returns the addresses advertised to clients, tools and name servers. Before the group has a membership, returns
+     * the configured replicas by ascending ID.
+     */
+    List<ReplicaAddress> advertised(RaftStatus now) {
+        return now.membership()
+                .map(membership -> membership.members().stream()
+                        .flatMap(member -> advertised(member).stream())
+                        .toList())
+                .orElseGet(() -> config.replicas().entrySet().stream()
+                        .map(one -> address(
+                                one.getKey(),
+                                one.getValue().client(),
+                                one.getValue().admin()))
+                        .toList());
+    }
+
+    private Optional<ReplicaAddress> advertised(RaftMember member) {
+        Optional<ReplicaAddresses> configured =
+                Optional.ofNullable(config.replicas().get(member.id().value()));
+        Optional<HostPort> client = configured.map(ReplicaAddresses::client).or(() -> service(member, CLIENT));
+        Optional<HostPort> admin = configured.map(ReplicaAddresses::admin).or(() -> service(member, ADMIN));
+        return client.flatMap(
+                forClients -> admin.map(forTools -> address(member.id().value(), forClients, forTools)));
+    }
+
+    private ReplicaAddress address(int id, HostPort client, HostPort admin) {
+        return ReplicaAddress.newBuilder()
+                .setReplicaId(id)
+                .setClientHost(client.host())
+                .setClientPort(client.port())
+                .setAdminHost(admin.host())
+                .setAdminPort(admin.port())
+                .setClassicClients(id == config.replica() && config.classicClients())
+                .setCreatesByHash(id == config.replica())
+                .build();
+    }
+
+    private Optional<RaftMember> member(ReplicaId id) {
+        return status.get().membership().flatMap(m -> m.member(id));
+    }
+
+    private static Optional<HostPort> service(RaftMember member, String name) {
+        for (String part : member.services().split(",", -1)) {
+            if (part.startsWith(name)) {
+                return Optional.of(HostPort.parse(part.substring(name.length())));
+            }
+        }
+        return Optional.empty();
+    }
+}

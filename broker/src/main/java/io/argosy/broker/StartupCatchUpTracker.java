@@ -1,0 +1,193 @@
+package io.argosy.broker;
+
+import io.argosy.broker.protocol.rocketmq.StartupCatchUpStatus;
+import io.argosy.raft.RaftStatus;
+import io.argosy.raft.ReplicaId;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/**
+ * Tracks whether a newly started replica has caught up with its group. The replica asks the leader for the commit index
+ * and waits until it has applied that index. If that takes long, the group has advanced, so it asks again. There is no
+ * thread: each status query performs the next step.
+ */
+final class StartupCatchUpTracker implements StartupCatchUpStatus {
+
+    /**
+     * The time without a leader after which the replica registers anyway, so that operators can see it. Elections take
+     * far less.
+     */
+    private static final long ELECTION_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    /** A backlog this small is applied quickly, so redirecting clients is not worthwhile. */
+    private static final long LITTLE_ENTRIES = 1_000;
+
+    /**
+     * The backlog above which the leader considers a follower to be catching up. It is higher because a busy follower
+     * always lags slightly.
+     */
+    static final long FOLLOWER_LAG_MAX = 20_000;
+
+    /**
+     * A replica that reaches its target within this time counts as caught up, because it lacks only the entries written
+     * meanwhile.
+     */
+    private static final long ROUND_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /**
+     * The limit on catch-up rounds. Without it, a replica that is only as fast as the group's write rate would never
+     * finish.
+     */
+    private static final int ROUNDS_MAX = 10;
+
+    /**
+     * How long to wait for the leader's commit index before using the local one. Every version responds if it is
+     * reachable.
+     */
+    private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    private final Supplier<RaftStatus> status;
+    private final Function<ReplicaId, CompletableFuture<Long>> committedAt;
+    private final LongSupplier nanoClock;
+    private final List<Runnable> whenOver = new ArrayList<>(1);
+
+    private Optional<CompletableFuture<Long>> question = Optional.empty();
+    private OptionalLong askedFirstNanos = OptionalLong.empty();
+    private OptionalLong leaderlessSinceNanos = OptionalLong.empty();
+    private OptionalLong target = OptionalLong.empty();
+    private long targetNanos;
+    private int rounds;
+    private boolean over;
+
+    /**
+     * Creates the tracker.
+     *
+     * @param committedAt requests the commit index of another replica
+     */
+    StartupCatchUpTracker(
+            Supplier<RaftStatus> status,
+            Function<ReplicaId, CompletableFuture<Long>> committedAt,
+            LongSupplier nanoClock) {
+        this.status = status;
+        this.committedAt = committedAt;
+        this.nanoClock = nanoClock;
+    }
+
+    @Override
+    public boolean isOver() {
+        return missing().isEmpty();
+    }
+
+    @Override
+    public boolean isFarBehind() {
+        return !isOver() && lacks(status.get()) > LITTLE_ENTRIES;
+    }
+
+    /**
+     * Returns whether this replica should register with name servers: it has caught up, or its group has had no leader
+     * for several seconds.
+     */
+    boolean shouldRegister() {
+        return isOver() || isLeaderless();
+    }
+
+    private synchronized boolean isLeaderless() {
+        if (status.get().leader().isPresent()) {
+            leaderlessSinceNanos = OptionalLong.empty();
+            return false;
+        }
+        long nowNanos = nanoClock.getAsLong();
+        if (leaderlessSinceNanos.isEmpty()) {
+            leaderlessSinceNanos = OptionalLong.of(nowNanos);
+        }
+        return nowNanos - leaderlessSinceNanos.getAsLong() >= ELECTION_NANOS;
+    }
+
+    /** Runs the action once the replica has caught up, or immediately if it already has. */
+    void whenOver(Runnable action) {
+        synchronized (this) {
+            if (!over) {
+                whenOver.add(action);
+                return;
+            }
+        }
+        action.run();
+    }
+
+    /** Describes the remaining catch-up work, or returns empty once the replica has caught up. */
+    Optional<String> missing() {
+        List<Runnable> actions;
+        synchronized (this) {
+            if (over) {
+                return Optional.empty();
+            }
+            RaftStatus now = status.get();
+            over = isOver(now);
+            if (!over) {
+                return Optional.of(
+                        target.isEmpty()
+                                ? "the leader has not reported its commit index yet"
+                                : "applied " + now.appliedIndex() + " of " + target.getAsLong() + " entries");
+            }
+            actions = List.copyOf(whenOver);
+            whenOver.clear();
+        }
+        actions.forEach(Runnable::run);
+        return Optional.empty();
+    }
+
+    private synchronized long lacks(RaftStatus now) {
+        return target.orElse(now.appliedIndex()) - now.appliedIndex();
+    }
+
+    private boolean isOver(RaftStatus now) {
+        if (now.leader().isEmpty()) {
+            return false;
+        }
+        long nowNanos = nanoClock.getAsLong();
+        if (target.isEmpty() || (reachedTarget(now) && !isLastRound(nowNanos))) {
+            if (now.leading()) {
+                setTarget(now.commitIndex(), nowNanos);
+            } else {
+                requestTarget(now, nowNanos);
+            }
+        }
+        return reachedTarget(now) && isLastRound(nowNanos);
+    }
+
+    private boolean isLastRound(long nowNanos) {
+        return nowNanos - targetNanos <= ROUND_NANOS || rounds >= ROUNDS_MAX;
+    }
+
+    private boolean reachedTarget(RaftStatus now) {
+        return target.isPresent() && now.appliedIndex() >= target.getAsLong();
+    }
+
+    private void setTarget(long index, long nowNanos) {
+        target = OptionalLong.of(index);
+        targetNanos = nowNanos;
+        askedFirstNanos = OptionalLong.empty();
+        rounds++;
+    }
+
+    private void requestTarget(RaftStatus now, long nowNanos) {
+        if (askedFirstNanos.isEmpty()) {
+            askedFirstNanos = OptionalLong.of(nowNanos);
+        }
+        CompletableFuture<Long> asked =
+                question.orElseGet(() -> committedAt.apply(now.leader().orElseThrow()));
+        question = Optional.of(asked).filter(open -> !open.isDone());
+        if (asked.isDone() && !asked.isCompletedExceptionally()) {
+            setTarget(Math.max(now.commitIndex(), asked.join()), nowNanos);
+        } else if (nowNanos - askedFirstNanos.getAsLong() >= TIMEOUT_NANOS) {
+            setTarget(now.commitIndex(), nowNanos);
+        }
+    }
+}

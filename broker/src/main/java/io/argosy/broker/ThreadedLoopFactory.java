@@ -1,0 +1,59 @@
+package io.argosy.broker;
+
+import io.argosy.broker.leader.LeaderExecutors;
+import io.argosy.broker.leader.leases.ConsumeLoopThread;
+import io.argosy.broker.leader.leases.EventLoop;
+import io.argosy.broker.leader.timer.ScheduledTaskThread;
+import io.argosy.wire.grpc.DaemonThreads;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+
+/**
+ * Creates event loops and timers that run on their own threads. The caller must close each loop or timer that it
+ * requests.
+ */
+final class ThreadedLoopFactory implements LeaderExecutors, AutoCloseable {
+
+    private static final int WORKERS = 2;
+
+    private final String suffix;
+    private final LongSupplier nanoClock;
+    private final Consumer<Throwable> onFatal;
+    private final ExecutorService workers;
+
+    /**
+     * Creates the factory and its worker pool.
+     *
+     * @param suffix the suffix of the thread names
+     * @param onFatal stops the replica, because a leader whose loop has died cannot serve requests
+     */
+    ThreadedLoopFactory(String suffix, LongSupplier nanoClock, Consumer<Throwable> onFatal) {
+        this.suffix = suffix;
+        this.nanoClock = nanoClock;
+        this.onFatal = onFatal;
+        this.workers = Executors.newFixedThreadPool(WORKERS, DaemonThreads.numbered("consume-worker-" + suffix));
+    }
+
+    @Override
+    public EventLoop loop(String name) {
+        return new ConsumeLoopThread(name, nanoClock, onFatal);
+    }
+
+    @Override
+    public ScheduledTaskThread timer(String name) {
+        return ScheduledTaskThread.onThread(name + "-" + suffix);
+    }
+
+    @Override
+    public Executor workers() {
+        return workers;
+    }
+
+    @Override
+    public void close() {
+        workers.shutdownNow();
+    }
+}

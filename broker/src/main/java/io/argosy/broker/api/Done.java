@@ -1,6 +1,0 @@
-package io.argosy.broker.api;
-
-/** The result of a request that succeeds without returning a value. */
-public enum Done {
-    DONE
-}

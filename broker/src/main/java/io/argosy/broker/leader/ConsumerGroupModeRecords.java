@@ -1,0 +1,123 @@
+package io.argosy.broker.leader;
+
+import io.argosy.broker.leader.consume.ConsumerRecordReplicator;
+import io.argosy.broker.leader.core.PerUserLruCache;
+import io.argosy.broker.leader.session.ClientRegistry;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/**
+ * The two consumer records of a consumer group: whether it broadcasts, and the term since which it has had pull or
+ * remoting consumers connected. See docs/adr/0035. Valid on the leader; thread-safe. No lock is held while a record
+ * changes, because that may propose. A record uses the share of the user whose consumer caused it.
+ */
+final class ConsumerGroupModeRecords {
+
+    private record Term(long number, long startNanos) {}
+
+    private final ConsumerRecordReplicator recorder;
+    private final Supplier<List<String>> storedGroups;
+    private final LongSupplier nanoClock;
+
+    // Guarded by this.
+    private Term term = new Term(0, 0);
+
+    /** The groups that may be recorded as connected. */
+    private final Set<String> watched = new HashSet<>();
+
+    ConsumerGroupModeRecords(
+            ConsumerRecordReplicator recorder, Supplier<List<String>> storedGroups, LongSupplier nanoClock) {
+        this.recorder = recorder;
+        this.storedGroups = storedGroups;
+        this.nanoClock = nanoClock;
+    }
+
+    /** Returns whether the group's most recent consumer broadcasts, even if that consumer has stopped. */
+    boolean broadcasts(String group) {
+        return recorder.get(broadcastKey(group)) != 0;
+    }
+
+    void setBroadcasts(String user, String group, boolean broadcasts) {
+        recorder.put(user, broadcastKey(group), broadcasts ? 1 : 0);
+    }
+
+    /** Deletes both records of the group. */
+    void forget(String group) {
+        recorder.remove(broadcastKey(group));
+        recorder.remove(connectedKey(group));
+    }
+
+    /** Records that the group has a pull or remoting consumer. */
+    void connected(String user, String group) {
+        long number = term().number;
+        watch(group);
+        UUID key = connectedKey(group);
+        if (recorder.get(key) == 0) {
+            recorder.put(user, key, number);
+        }
+    }
+
+    private synchronized void watch(String group) {
+        watched.add(group);
+    }
+
+    /**
+     * Records that exactly these groups have pull or remoting consumers, as far as this leader knows.
+     *
+     * @param usersByGroup the user of one such consumer of each group
+     */
+    void onlyConnected(Map<String, String> usersByGroup) {
+        usersByGroup.forEach((group, user) -> connected(user, group));
+        Set<String> left;
+        synchronized (this) {
+            term();
+            left = new HashSet<>(watched);
+            left.removeAll(usersByGroup.keySet());
+            watched.removeAll(left);
+        }
+        for (String group : left) {
+            if (reconnectTimeLeft(group).isPresent()) {
+                watch(group);
+            } else {
+                recorder.remove(connectedKey(group));
+            }
+        }
+    }
+
+    /** Returns how much longer consumers that were connected to an earlier leader may be unknown to this one. */
+    Optional<Duration> reconnectTimeLeft(String group) {
+        Term now = term();
+        long since = recorder.get(connectedKey(group));
+        Duration left = ClientRegistry.GRACE.minusNanos(nanoClock.getAsLong() - now.startNanos);
+        return since == 0 || since == now.number || left.isNegative() ? Optional.empty() : Optional.of(left);
+    }
+
+    /**
+     * Returns the current term. Its start time is taken at its first use, which is never before this replica became the
+     * leader.
+     */
+    private synchronized Term term() {
+        long number = recorder.term();
+        if (number != term.number) {
+            term = new Term(number, nanoClock.getAsLong());
+            watched.clear();
+            watched.addAll(storedGroups.get());
+        }
+        return term;
+    }
+
+    private static UUID broadcastKey(String group) {
+        return PerUserLruCache.key("broadcasts", group).digest();
+    }
+
+    private static UUID connectedKey(String group) {
+        return PerUserLruCache.key("connected", group).digest();
+    }
+}

@@ -1,0 +1,186 @@
+package io.argosy.broker.leader.access;
+
+import io.argosy.proto.v1.ChangeNote;
+import io.argosy.proto.v1.NoteKind;
+import io.argosy.proto.v1.PassedOnBy;
+import io.argosy.server.remoting.RemotingAuditLog;
+import io.argosy.wire.name.HostPortFormat;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/**
+ * Emits the audit events that are not changes: message reads, denied requests and failed logins. Events are
+ * deduplicated for an hour and rate-limited, because they are stored in the replicated log. Callable from any thread.
+ */
+public final class AccessAuditor {
+
+    private static final Duration AGAIN = Duration.ofHours(1);
+
+    /** The interval between sweeps for expired deduplication entries. */
+    private static final Duration LOOK = Duration.ofMinutes(1);
+
+    /** The maximum number of events of one kind per hour. */
+    static final int MAX = 1_000;
+
+    /** The maximum number of events of one kind per hour for one user, or for one host without a user. */
+    static final int MAX_OF_ONE = 200;
+
+    /** The maximum recorded length of an unknown user name. */
+    private static final int NAME_CHARS_MAX = 127;
+
+    private record EventKey(String who, String what) {}
+
+    /** The result that means the hourly limit was just reached, which is itself recorded as an event. */
+    private static final int FULL = -1;
+
+    /** The recent events of one kind, with their times and a count per caller. */
+    private static final class RecentEvents {
+        private final Map<EventKey, Long> notes = new HashMap<>();
+        private final Map<String, Integer> counts = new HashMap<>();
+        private long lookedMillis;
+        private Optional<Long> fullMillis = Optional.empty();
+
+        /** Adds an event, and returns the caller's event count, 0 if the event is suppressed, or {@link #FULL}. */
+        int add(EventKey note, long millis) {
+            if (Math.abs(millis - lookedMillis) >= LOOK.toMillis()) {
+                lookedMillis = millis;
+                forgetUntil(millis - AGAIN.toMillis());
+            }
+            int count = counts.getOrDefault(note.who, 0);
+            if (notes.containsKey(note) || count >= MAX_OF_ONE) {
+                return 0;
+            }
+            if (notes.size() >= MAX) {
+                boolean isNews = fullMillis
+                        .filter(last -> millis - last < AGAIN.toMillis())
+                        .isEmpty();
+                fullMillis = isNews ? Optional.of(millis) : fullMillis;
+                return isNews ? FULL : 0;
+            }
+            notes.put(note, millis);
+            counts.put(note.who, count + 1);
+            return count + 1;
+        }
+
+        private void forgetUntil(long millis) {
+            notes.entrySet().removeIf(note -> {
+                boolean isOver = note.getValue() <= millis;
+                if (isOver) {
+                    counts.merge(note.getKey().who, -1, Integer::sum);
+                }
+                return isOver;
+            });
+            counts.values().removeIf(count -> count == 0);
+        }
+    }
+
+    private final Map<NoteKind, RecentEvents> seen = new EnumMap<>(NoteKind.class);
+    private final InstantSource clock;
+    private final FailedLoginCounter wrongSecrets;
+    private volatile Consumer<ChangeNote> notes = note -> {};
+
+    public AccessAuditor(InstantSource clock) {
+        this.clock = clock;
+        this.wrongSecrets = new FailedLoginCounter();
+    }
+
+    /** Sets the destination of the events. */
+    public void setSink(Consumer<ChangeNote> list) {
+        notes = list;
+    }
+
+    /** Returns the counter of consecutive failed logins. */
+    public FailedLoginCounter wrongSecrets() {
+        return wrongSecrets;
+    }
+
+    /** Records that an admin caller read the bodies, keys or properties of the topic's messages. */
+    public void read(PassedOnBy operator, String topic) {
+        emit(NoteKind.NOTE_KIND_READ, operator, "read messages", "topic:" + topic, "");
+    }
+
+    /**
+     * Records a denied admin request.
+     *
+     * @param method the name of the RPC, without its service
+     * @param resource the resource for which the caller lacks a permission; may be empty
+     */
+    public void denied(PassedOnBy operator, String method, String resource, String why) {
+        emit(
+                NoteKind.NOTE_KIND_REFUSED,
+                operator,
+                method.replaceAll("(?<=.)([A-Z])", " $1").toLowerCase(Locale.ROOT),
+                resource,
+                why);
+    }
+
+    /**
+     * Records a failed login.
+     *
+     * @param user the user name that the caller claimed
+     */
+    public void failedLogin(String address, String user, String why) {
+        String shown = user.length() <= NAME_CHARS_MAX ? user : user.substring(0, NAME_CHARS_MAX);
+        emit(
+                NoteKind.NOTE_KIND_LOGIN,
+                PassedOnBy.newBuilder().setAddress(address).build(),
+                "log in",
+                shown.isEmpty() ? "" : "user:" + shown,
+                why);
+    }
+
+    /** Records a request of a remoting client. */
+    public void remoting(RemotingAuditLog.Event event) {
+        PassedOnBy by = PassedOnBy.newBuilder()
+                .setUser(event.user())
+                .setAddress(event.address())
+                .build();
+        switch (event.kind()) {
+            case READ -> emit(NoteKind.NOTE_KIND_READ, by, event.action(), event.resource(), event.details());
+            case REFUSAL -> emit(NoteKind.NOTE_KIND_REFUSED, by, event.action(), event.resource(), event.details());
+            case FAILED_LOGIN -> failedLogin(event.address(), event.user(), event.details());
+        }
+    }
+
+    /** Records that a caller failed to authenticate with the cluster secret on a port for servers. */
+    public void deniedServer(String address, String why) {
+        emit(
+                NoteKind.NOTE_KIND_LOGIN,
+                PassedOnBy.newBuilder().setAddress(address).build(),
+                "connect as a server",
+                "",
+                why);
+    }
+
+    private void emit(NoteKind kind, PassedOnBy by, String action, String resource, String details) {
+        String who = by.getUser().isEmpty() ? HostPortFormat.host(by.getAddress()) : by.getUser();
+        long now = clock.millis();
+        int count;
+        synchronized (seen) {
+            count = seen.computeIfAbsent(kind, first -> new RecentEvents())
+                    .add(new EventKey(who, action + ' ' + resource), now);
+        }
+        ChangeNote.Builder note = ChangeNote.newBuilder().setKind(kind).setBy(by);
+        if (count == FULL) {
+            notes.accept(note.setAction("leave out notes")
+                    .setDetails("there were " + MAX
+                            + " of this kind within the hour at this broker: this one and others are not"
+                            + " noted until the first of them are an hour old")
+                    .build());
+        } else if (count > 0) {
+            notes.accept(note.setAction(action)
+                    .setResource(resource)
+                    .setDetails(
+                            count < MAX_OF_ONE
+                                    ? details
+                                    : (details + " (more of this is not noted within the hour)").strip())
+                    .build());
+        }
+    }
+}

@@ -1,0 +1,404 @@
+package io.argosy.broker.leader.access;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.Caller;
+import io.argosy.broker.api.ErrorCode;
+import io.argosy.broker.leader.core.ResourceAuthorizer;
+import io.argosy.broker.state.command.ReplaceClusterSettings;
+import io.argosy.broker.state.settings.ClusterSettingsApplier;
+import io.argosy.proto.v1.ClusterSettings;
+import io.argosy.proto.v1.Grant;
+import io.argosy.proto.v1.GrantedAction;
+import io.argosy.proto.v1.OlderSecret;
+import io.argosy.proto.v1.User;
+import io.argosy.server.listener.ClientConnection;
+import io.argosy.server.remoting.RemotingAccessControl;
+import io.argosy.server.remoting.RemotingAuditLog;
+import io.argosy.server.remoting.RemotingSignature;
+import io.argosy.server.session.ClientSessionAuthorizer.AccessClaim;
+import io.argosy.wire.access.AccessPermission;
+import io.argosy.wire.access.AccessPermission.Action;
+import io.argosy.wire.access.AccessPermission.Resource;
+import io.argosy.wire.access.AccessTable;
+import io.argosy.wire.access.AuthenticationResult;
+import io.argosy.wire.auth.ClusterSecret;
+import io.argosy.wire.name.ResourceNames;
+import io.argosy.wire.protocol.ClientHeaders;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Authenticates and authorizes clients against this replica's copy of the users and permissions. If the cluster has
+ * none, every client may do everything.
+ */
+public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAccessControl {
+
+    private static final Logger log = LoggerFactory.getLogger(ClientAuthorizer.class);
+
+    private final ClusterSecret secret;
+    private final MissingPermissionTracker missing;
+    private volatile AccessTable table = AccessTable.NONE;
+    private volatile List<String> managedByAll = List.of();
+
+    /**
+     * For each user with two secrets, the last time that a client signed a request to this replica with the older
+     * secret.
+     */
+    private final Map<String, Long> olderSecretNanos = new ConcurrentHashMap<>();
+
+    private volatile boolean openToEverybody = true;
+    private volatile BooleanSupplier knowsCluster = () -> true;
+
+    public ClientAuthorizer(ClusterSecret secret, InstantSource clock) {
+        this.secret = secret;
+        this.missing = new MissingPermissionTracker(clock);
+    }
+
+    /** Sets whether remote clients may connect without a user while access control is off or in log-only mode. */
+    public void openToEverybody(boolean open) {
+        openToEverybody = open;
+    }
+
+    /**
+     * Denies all requests until the condition is true, because a new broker group may not have copied the cluster's
+     * permissions yet.
+     */
+    public void denyUntil(BooleanSupplier known) {
+        knowsCluster = known;
+    }
+
+    /** Loads the users and permissions from the cluster settings, now and after every change. */
+    public void follow(ClusterSettingsApplier settings) {
+        settings.onChange(() -> settings.current().ifPresent(this::learn));
+        settings.current().ifPresent(this::learn);
+        secret.onChange(() -> settings.current().ifPresent(this::learn));
+    }
+
+    private void learn(ReplaceClusterSettings settings) {
+        AccessTable next;
+        try {
+            ClusterSettings content = ClusterSettings.parseFrom(settings.content());
+            next = AccessTable.of(content, secret, user -> olderSecretNanos.put(user, System.nanoTime()));
+            olderSecretNanos
+                    .keySet()
+                    .retainAll(content.getUsersList().stream()
+                            .filter(user -> user.getSecretsCount() > 1)
+                            .map(User::getName)
+                            .toList());
+            managedByAll = content.getGrantsList().stream()
+                    .filter(grant -> grant.getUser().equals(AccessTable.EVERYONE)
+                            && grant.getAction() == GrantedAction.GRANTED_ACTION_MANAGE)
+                    .map(Grant::getResource)
+                    .toList();
+        } catch (InvalidProtocolBufferException e) {
+            log.error(
+                    "cannot read the users and permissions; the previous ones still apply version={}",
+                    settings.version(),
+                    e);
+            return;
+        }
+        missing.setTable(next);
+        table = next;
+        log.info(
+                "users and permissions version={} home={} access={}",
+                settings.version().version(),
+                settings.version().home(),
+                next.isOff() ? "off" : next.isLogOnly() ? "log" : "on");
+        if (!next.canVerify()) {
+            log.error("no user can be authenticated: the cluster secret was changed without 'argosy cluster rekey'");
+        }
+    }
+
+    /** Returns the users whose clients still sign with the older of two secrets. */
+    public List<OlderSecret> olderSecrets() {
+        long now = System.nanoTime();
+        return olderSecretNanos.entrySet().stream()
+                .map(used -> OlderSecret.newBuilder()
+                        .setUser(used.getKey())
+                        .setAgeMillis(TimeUnit.NANOSECONDS.toMillis(Math.max(0, now - used.getValue())))
+                        .build())
+                .toList();
+    }
+
+    /** Returns the resources on which all users were granted the manage permission, which is usually a mistake. */
+    public List<String> managedByAll() {
+        return managedByAll;
+    }
+
+    /**
+     * Identifies the client by its access key, or else by its certificate. This also happens while access control is
+     * off, because it may be turned on while the request is pending.
+     */
+    public AuthenticationResult identify(ClientHeaders headers) {
+        return blockIfRemote(table.identify(headers), headers.remote());
+    }
+
+    /**
+     * Marks a remote client without a user as blocked. The mark is part of the identity because the leader does not
+     * know where a forwarded request came from.
+     */
+    private AuthenticationResult blockIfRemote(AuthenticationResult identity, boolean elsewhere) {
+        return openToEverybody || !elsewhere || identity.isKnown() ? identity : identity.denyRemote();
+    }
+
+    @Override
+    public Optional<String> remoteRejection(Supplier<AuthenticationResult> signed, ClientConnection connection) {
+        if (openToEverybody || !connection.isRemoteHost()) {
+            return Optional.empty();
+        }
+        AuthenticationResult key = signed.get();
+        AuthenticationResult identity =
+                key.equals(AuthenticationResult.NONE) && !connection.user().isEmpty()
+                        ? table.certified(connection.user(), connection.userSinceMillis())
+                        : key;
+        return keptOut(blockIfRemote(identity, true)).map(BrokerError::text);
+    }
+
+    private static Optional<BrokerError> keptOut(AuthenticationResult identity) {
+        return identity.isRemoteDenied()
+                ? Optional.of(new BrokerError(ErrorCode.UNAUTHORIZED, identity.problem()))
+                : Optional.empty();
+    }
+
+    /**
+     * Returns the error for a remote client without a user. Verifies the signature only if the result depends on it.
+     */
+    private Optional<BrokerError> keptOut(
+            ClientHeaders headers, Function<ClientHeaders, AuthenticationResult> identity) {
+        return openToEverybody || !headers.remote() ? Optional.empty() : keptOut(identity.apply(headers));
+    }
+
+    @Override
+    public AuthenticationResult identify(String accessKey, ByteString signed, String signature, boolean operator) {
+        AccessTable now = table;
+        AuthenticationResult identity = now.identify(accessKey, signed.toByteArray(), signature);
+        // Until access control is enforced, a wrong key must not break an application.
+        return identity.isKnown() || operator || !(now.isOff() || now.isLogOnly())
+                ? identity
+                : AuthenticationResult.NONE;
+    }
+
+    @Override
+    public boolean checksRoutes() {
+        return !table.isOff();
+    }
+
+    /**
+     * Identifies the client, also accepting the remoting signature that a name server relays. That signature has no
+     * timestamp, so use this only for a route lookup, or for a request that is compared with the signed bytes.
+     */
+    public AuthenticationResult identifyRelayed(ClientHeaders headers) {
+        return RemotingSignature.of(headers)
+                .map(classic -> blockIfRemote(
+                        table.identify(classic.accessKey(), classic.signed(), classic.signature()), headers.remote()))
+                .orElseGet(() -> identify(headers));
+    }
+
+    @Override
+    public boolean admits(String user) {
+        AccessTable now = table;
+        return now.isOff() || now.isLogOnly() || now.isActive(user);
+    }
+
+    @Override
+    public boolean mayManage(String user, String group) {
+        return table.allows(user, AccessPermission.to(Action.MANAGE, Resource.GROUP, group));
+    }
+
+    @Override
+    public boolean isAdminDisabled(String user) {
+        return table.isRemotingAdminDisabled(user);
+    }
+
+    @Override
+    public RemotingAuditLog audit() {
+        return missing.operators()::remoting;
+    }
+
+    @Override
+    public boolean mayRead(String user, String topic) {
+        return allows(user, Action.SUBSCRIBE, topic);
+    }
+
+    @Override
+    public boolean mayWrite(String user, String topic) {
+        return allows(user, Action.PUBLISH, topic);
+    }
+
+    private boolean allows(String user, Action action, String topic) {
+        AccessTable now = table;
+        return now.isOff()
+                ? knowsCluster.getAsBoolean()
+                : now.isLogOnly() || now.allows(user, AccessPermission.to(action, Resource.TOPIC, topic));
+    }
+
+    @Override
+    public boolean allows(Caller caller, Action action, Resource resource, String name) {
+        if (!openToEverybody && caller.identity().isRemoteDenied()) {
+            return false;
+        }
+        AccessTable now = table;
+        if (now.isOff()) {
+            return knowsCluster.getAsBoolean();
+        }
+        AccessPermission right = AccessPermission.to(action, resource, name);
+        if (now.allows(caller.identity().user(), right)) {
+            return true;
+        }
+        missing.add(caller, right);
+        return now.isLogOnly();
+    }
+
+    @Override
+    public BrokerError denial(Caller caller, AccessPermission wanted) {
+        return denial(caller, List.of(AccessPermission.to(wanted.action(), wanted.resource(), wanted.name())));
+    }
+
+    private BrokerError denial(Caller caller, List<AccessPermission> lacks) {
+        AuthenticationResult identity = caller.identity();
+        if (identity.isRemoteDenied()) {
+            return keptOut(identity).orElseThrow();
+        }
+        AccessTable now = table;
+        if (now.isOff()) {
+            return notYetKnown();
+        }
+        if (!now.isActive(identity.user())) {
+            return unknown(identity);
+        }
+        return new BrokerError(
+                ErrorCode.FORBIDDEN,
+                "user '" + identity.user() + "' lacks the permission to "
+                        + lacks.stream().map(AccessPermission::toString).collect(Collectors.joining(", "))
+                        + "; an operator grants it with 'argosy acl grant " + identity.user() + " "
+                        + lacks.get(0).toArguments()
+                        + "'");
+    }
+
+    private static BrokerError notYetKnown() {
+        return new BrokerError(
+                ErrorCode.HA_NOT_AVAILABLE,
+                "this broker group is new and has not received the users of the cluster yet; see the"
+                        + " broker log for the reason");
+    }
+
+    private static BrokerError unknown(AuthenticationResult identity) {
+        return new BrokerError(
+                ErrorCode.UNAUTHORIZED,
+                "this client needs a valid access key: "
+                        + (identity.isKnown()
+                                ? "user '" + identity.user() + "' was disabled or removed"
+                                : identity.problem()));
+    }
+
+    /**
+     * Checks that a client may use the consumer group and topics that it declares.
+     *
+     * @param address the client's remote address
+     * @return the error for the client, or empty if it is authorized
+     */
+    public Optional<BrokerError> problem(ClientHeaders headers, String address, AccessClaim claim) {
+        AccessTable now = table;
+        Optional<BrokerError> keptOut = keptOut(headers, this::identify);
+        if (keptOut.isPresent() || now.isOff()) {
+            return keptOut;
+        }
+        Caller caller = new Session(headers.clientId(), identify(headers), address);
+        List<AccessPermission> wanted = new ArrayList<>();
+        // An admin tool names its group only to browse messages. Receiving or committing in that group still requires
+        // the permission.
+        if (!claim.group().isEmpty() && !ResourceNames.isToolGroup(claim.group())) {
+            wanted.add(AccessPermission.to(Action.SUBSCRIBE, Resource.GROUP, claim.group()));
+        }
+        claim.reads().forEach(topic -> wanted.add(AccessPermission.to(Action.SUBSCRIBE, Resource.TOPIC, topic)));
+        claim.writes().forEach(topic -> wanted.add(AccessPermission.to(Action.PUBLISH, Resource.TOPIC, topic)));
+        // Check every permission, so that the operator sees all missing ones at once.
+        List<AccessPermission> lacks = wanted.stream()
+                .filter(right -> !allows(caller, right.action(), right.resource(), right.name()))
+                .toList();
+        if (lacks.isEmpty() && (now.isLogOnly() || caller.identity().isKnown())) {
+            return Optional.empty();
+        }
+        return Optional.of(denial(caller, lacks));
+    }
+
+    /**
+     * Checks that a client may look up a topic's route. Any permission on the topic suffices, because the client's
+     * intent is not known yet.
+     *
+     * @param address the client's remote address
+     * @return the error for the client, or empty if it is authorized
+     */
+    public Optional<BrokerError> routeProblem(ClientHeaders headers, String address, String topic) {
+        AccessTable now = table;
+        Optional<BrokerError> keptOut = keptOut(headers, this::identifyRelayed);
+        if (keptOut.isPresent() || now.isOff() || now.isLogOnly()) {
+            return keptOut;
+        }
+        Caller caller = new Session(headers.clientId(), identifyRelayed(headers), address);
+        String user = caller.identity().user();
+        if (Arrays.stream(Action.values())
+                .anyMatch(action -> now.allows(user, AccessPermission.to(action, Resource.TOPIC, topic)))) {
+            return Optional.empty();
+        }
+        AccessPermission read = AccessPermission.to(Action.SUBSCRIBE, Resource.TOPIC, topic);
+        if (!now.isActive(user) || ResourceNames.isDlqTopic(topic)) {
+            missing.add(caller, read);
+            return Optional.of(denial(caller, List.of(read)));
+        }
+        missing.addRoute(caller, read);
+        AccessPermission write = AccessPermission.to(Action.PUBLISH, Resource.TOPIC, topic);
+        String grant = "'argosy acl grant " + user + " ";
+        return Optional.of(new BrokerError(
+                ErrorCode.FORBIDDEN,
+                "user '" + user + "' has no permission on " + read.resourceText() + "; an operator grants it with "
+                        + grant + write.toArguments() + "' to send, or with " + grant + read.toArguments()
+                        + "' to receive"));
+    }
+
+    /**
+     * Returns the error for a client that cannot have any permission, or empty otherwise. Call this before keeping any
+     * state for the client.
+     */
+    public Optional<BrokerError> identityError(AuthenticationResult identity) {
+        if (identity.isRemoteDenied()) {
+            return keptOut(identity);
+        }
+        AccessTable now = table;
+        if (now.isOff()) {
+            return knowsCluster.getAsBoolean() ? Optional.empty() : Optional.of(notYetKnown());
+        }
+        return now.isLogOnly() || now.isActive(identity.user()) ? Optional.empty() : Optional.of(unknown(identity));
+    }
+
+    /** Returns whether access keys are ignored because the broker is open to all clients. */
+    public boolean ignoresKeys() {
+        return table.isOff() && openToEverybody;
+    }
+
+    /** Returns this replica's current users and permissions. */
+    public AccessTable table() {
+        return table;
+    }
+
+    /** Returns the record of the permissions that this replica's clients lacked. */
+    public MissingPermissionTracker missing() {
+        return missing;
+    }
+
+    private record Session(String clientId, AuthenticationResult identity, String address) implements Caller {}
+}

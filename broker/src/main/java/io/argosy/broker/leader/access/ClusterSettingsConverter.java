@@ -1,0 +1,66 @@
+package io.argosy.broker.leader.access;
+
+import com.google.protobuf.ByteString;
+import io.argosy.broker.state.command.ReplaceClusterSettings;
+import io.argosy.broker.state.command.SettingsVersion;
+import io.argosy.proto.v1.SettingsStamp;
+import io.argosy.proto.v1.SettingsTable;
+import io.argosy.wire.route.DescribeClusterService;
+import java.nio.ByteBuffer;
+import java.util.UUID;
+
+/** Converts cluster settings between their protocol messages and their log commands. */
+public final class ClusterSettingsConverter {
+
+    private static final int CLUSTER_BYTES = 2 * Long.BYTES;
+
+    private ClusterSettingsConverter() {}
+
+    /** Returns whether the stamp has a valid cluster ID, era, version and home group. */
+    public static boolean isValid(SettingsStamp stamp) {
+        return stamp.getClusterId().size() == CLUSTER_BYTES
+                && stamp.getEra() > 0
+                && stamp.getVersion() > 0
+                && !stamp.getHome().isEmpty();
+    }
+
+    /** Converts the stamp without validating it. An empty stamp is older than every valid one. */
+    public static SettingsVersion version(SettingsStamp stamp) {
+        ByteBuffer cluster = ByteBuffer.allocate(CLUSTER_BYTES);
+        if (stamp.getClusterId().size() == CLUSTER_BYTES) {
+            stamp.getClusterId().copyTo(cluster);
+            cluster.flip();
+        }
+        return new SettingsVersion(
+                new UUID(cluster.getLong(), cluster.getLong()), stamp.getEra(), stamp.getHome(), stamp.getVersion());
+    }
+
+    /**
+     * Builds the log command that stores the given settings.
+     *
+     * @param changed the value for {@link ReplaceClusterSettings#baseVersion}
+     */
+    public static ReplaceClusterSettings command(long timestampMillis, long changed, SettingsTable table) {
+        return new ReplaceClusterSettings(
+                timestampMillis,
+                changed,
+                version(table.getStamp()),
+                table.getContent().asReadOnlyByteBuffer());
+    }
+
+    public static SettingsStamp toProto(SettingsVersion version) {
+        return SettingsStamp.newBuilder()
+                .setClusterId(DescribeClusterService.bytes(version.cluster()))
+                .setEra(version.era())
+                .setHome(version.home())
+                .setVersion(version.version())
+                .build();
+    }
+
+    public static SettingsTable toProto(ReplaceClusterSettings settings) {
+        return SettingsTable.newBuilder()
+                .setStamp(toProto(settings.version()))
+                .setContent(ByteString.copyFrom(settings.content().duplicate()))
+                .build();
+    }
+}

@@ -1,0 +1,46 @@
+package io.argosy.broker.leader.access;
+
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Counts consecutive failed logins per host and user, to improve the error message. It never locks a user out: anyone
+ * could abuse a lockout, and could guess secrets through client requests instead. Generated secrets are too long to
+ * guess. Thread-safe.
+ */
+public final class FailedLoginCounter {
+
+    static final int TRIES = 5;
+
+    /** The maximum number of (host, user) pairs. The oldest pair is evicted first. */
+    private static final int MAX = 1_000;
+
+    private final Map<String, Integer> tries = new LinkedHashMap<>() {
+        @Override
+        protected boolean removeEldestEntry(Map.Entry<String, Integer> eldest) {
+            return size() > MAX;
+        }
+    };
+
+    /** Records a failed login, and returns advice for the user after more than {@link #TRIES} consecutive failures. */
+    public synchronized Optional<String> onFailure(String host, String user) {
+        String key = key(host, user);
+        Integer before = tries.remove(key);
+        int now = Math.min(TRIES, before == null ? 0 : before) + 1;
+        tries.put(key, now);
+        return now <= TRIES
+                ? Optional.empty()
+                : Optional.of("authentication of user '" + user + "' failed again after " + TRIES
+                        + " consecutive wrong secrets; a superuser can generate a new secret with 'argosy user secret "
+                        + user + "'");
+    }
+
+    public synchronized void onSuccess(String host, String user) {
+        tries.remove(key(host, user));
+    }
+
+    private static String key(String host, String user) {
+        return host + ' ' + user;
+    }
+}

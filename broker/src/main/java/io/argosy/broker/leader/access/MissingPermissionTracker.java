@@ -1,0 +1,176 @@
+package io.argosy.broker.leader.access;
+
+import io.argosy.broker.api.Caller;
+import io.argosy.wire.access.AccessPermission;
+import io.argosy.wire.access.AccessPermission.Action;
+import io.argosy.wire.access.AccessTable;
+import io.argosy.wire.access.AuthenticationResult;
+import io.argosy.wire.name.HostPortFormat;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Records the permissions that this replica's clients needed but did not have, so that an operator can grant them.
+ * Callable from any thread.
+ */
+public final class MissingPermissionTracker {
+
+    private static final Logger log = LoggerFactory.getLogger(MissingPermissionTracker.class);
+
+    /** The maximum number of recorded permissions. An operator must grant these before more are recorded. */
+    static final int MAX = 2_000;
+
+    /**
+     * The maximum number of recorded hosts with unknown access keys. It is a separate limit, because anyone can invent
+     * keys.
+     */
+    static final int ADDRESSES_MAX = 200;
+
+    /** How long a record is kept: long enough to include a weekly job. */
+    private static final Duration KEPT = Duration.ofDays(8);
+
+    /** The maximum length of a recorded client ID or resource name, both of which the client chooses. */
+    private static final int CHARS_MAX = 127;
+
+    /**
+     * A missing permission and the user who lacks it.
+     *
+     * @param onlyRoute whether the client only looked up the route, so the publish permission would also suffice
+     * @param clientId the ID of the most recent client
+     * @param address that client's remote address; empty if it is connected to another replica
+     */
+    public record MissingPermission(
+            AuthenticationResult identity,
+            AccessPermission right,
+            boolean onlyRoute,
+            String clientId,
+            String address,
+            long times,
+            long lastMillis) {
+
+        private MissingPermission after(long before) {
+            return new MissingPermission(identity, right, onlyRoute, clientId, address, before + times, lastMillis);
+        }
+    }
+
+    /** The key of a record. It excludes the client ID, which changes whenever an application restarts. */
+    private record Key(AuthenticationResult identity, AccessPermission right, boolean onlyRoute) {}
+
+    private final Map<Key, MissingPermission> uses = new ConcurrentHashMap<>();
+
+    /** The clients with unknown access keys, by host. */
+    private final Map<String, MissingPermission> unknownKeys = new ConcurrentHashMap<>();
+
+    private final InstantSource clock;
+    private final AccessAuditor operators;
+    private volatile AccessTable table = AccessTable.NONE;
+    private volatile long sinceMillis;
+    private volatile boolean incomplete;
+
+    public MissingPermissionTracker(InstantSource clock) {
+        this.clock = clock;
+        this.operators = new AccessAuditor(clock);
+        this.sinceMillis = clock.millis();
+    }
+
+    /**
+     * Returns the recorder of audit events for admin callers, whose permissions are enforced in every access control
+     * mode.
+     */
+    public AccessAuditor operators() {
+        return operators;
+    }
+
+    /** Switches to a new permission table. Records of permissions that it grants are no longer listed. */
+    void setTable(AccessTable now) {
+        if (table.isOff() && !now.isOff()) {
+            reset();
+        }
+        table = now;
+    }
+
+    void add(Caller caller, AccessPermission wanted) {
+        add(caller, wanted, false);
+    }
+
+    /**
+     * Records a route lookup by a client without any permission on the topic. It is unknown whether the client wants to
+     * read or write.
+     */
+    void addRoute(Caller caller, AccessPermission toRead) {
+        add(caller, toRead, true);
+    }
+
+    private void add(Caller caller, AccessPermission wanted, boolean onlyRoute) {
+        AccessPermission right =
+                new AccessPermission(wanted.action(), wanted.resource(), cut(wanted.name()), wanted.prefix());
+        MissingPermission use = new MissingPermission(
+                caller.identity(), right, onlyRoute, cut(caller.clientId()), caller.address(), 1, clock.millis());
+        if (caller.identity().isUnknownKey()) {
+            if (!add(unknownKeys, ADDRESSES_MAX, HostPortFormat.host(caller.address()), use)) {
+                log.debug("an unknown access key is not listed address={}", caller.address());
+            }
+        } else if (!add(uses, MAX, new Key(caller.identity(), right, onlyRoute), use)) {
+            incomplete = true;
+        }
+    }
+
+    /** Adds or merges a record, and returns false if the map is full. */
+    private static <K> boolean add(Map<K, MissingPermission> to, int max, K key, MissingPermission use) {
+        if (to.size() >= max && !to.containsKey(key)) {
+            return false;
+        }
+        to.merge(key, use, (before, again) -> again.after(before.times));
+        return true;
+    }
+
+    private static String cut(String text) {
+        return text.length() <= CHARS_MAX ? text : text.substring(0, CHARS_MAX);
+    }
+
+    /** Returns the records, most frequent first. Clients with unknown access keys have one record per host. */
+    public List<MissingPermission> list() {
+        long from = clock.millis() - KEPT.toMillis();
+        uses.values().removeIf(each -> each.lastMillis < from || isGranted(each));
+        unknownKeys.values().removeIf(each -> each.lastMillis < from);
+        return Stream.concat(uses.values().stream(), unknownKeys.values().stream())
+                .sorted(Comparator.comparingLong(MissingPermission::times).reversed())
+                .toList();
+    }
+
+    private boolean isGranted(MissingPermission use) {
+        AccessPermission right = use.right;
+        return use.onlyRoute
+                ? Arrays.stream(Action.values())
+                        .anyMatch(action -> table.allows(
+                                use.identity.user(),
+                                new AccessPermission(action, right.resource(), right.name(), right.prefix())))
+                : table.allows(use.identity.user(), right);
+    }
+
+    /** Returns the time when recording started or was last reset. */
+    public long sinceMillis() {
+        return sinceMillis;
+    }
+
+    /** Returns whether records were dropped because the limit was reached. */
+    public boolean isIncomplete() {
+        return incomplete;
+    }
+
+    /** Clears all records and restarts recording. */
+    public void reset() {
+        uses.clear();
+        unknownKeys.clear();
+        incomplete = false;
+        sinceMillis = clock.millis();
+    }
+}

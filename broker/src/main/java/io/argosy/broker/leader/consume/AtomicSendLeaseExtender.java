@@ -1,0 +1,138 @@
+package io.argosy.broker.leader.consume;
+
+import io.argosy.broker.api.AtomicPublisher.ConsumedMessage;
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.CallContext;
+import io.argosy.broker.api.ErrorCode;
+import io.argosy.broker.leader.core.TopicAccessChecker.Use;
+import io.argosy.broker.leader.leases.LeaderSubscriptions;
+import io.argosy.broker.leader.leases.LeaseTable.HandleStatus;
+import io.argosy.broker.leader.leases.ReceiptHandle;
+import io.argosy.broker.leader.publish.AtomicAckClaimer;
+import io.argosy.broker.state.command.ConditionalEnqueue;
+import io.argosy.broker.state.topic.TopicView;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+
+/**
+ * Extends the leases of consumed messages until an atomic send acknowledges them in the same log entry as its output.
+ */
+record AtomicSendLeaseExtender(ConsumeService consuming) implements AtomicAckClaimer {
+
+    /** The lease extension, which is longer than any log entry takes to commit, including retries. */
+    private static final long HOLD_MILLIS = 60_000;
+
+    private static final int SOURCES_MAX = 100;
+
+    private record Source(String group, TopicView topic) {}
+
+    /** The receipt handles of one consumer group in one topic. */
+    private record SourceHandles(Source place, List<ReceiptHandle> handles) {}
+
+    private record ReservedInput(Source place, ReceiptHandle handle) {}
+
+    @Override
+    public void claim(List<ConsumedMessage> inputs, CallContext context, Consumer<Claim> answer) {
+        Map<Source, List<ReceiptHandle>> byPlace = new LinkedHashMap<>();
+        try {
+            ConsumeValidator.clientId(context);
+            for (ConsumedMessage input : inputs) {
+                Source place = new Source(
+                        consuming.parts().uses().group(context, input.group()),
+                        consuming.parts().uses().get(context, Use.SETTLE, input.topic()));
+                byPlace.computeIfAbsent(place, each -> new ArrayList<>())
+                        .add(ReceiptHandle.decode(input.receiptHandle(), consuming.brokerGroup())
+                                .orElseThrow(() -> new BrokerError(
+                                        ErrorCode.INVALID_RECEIPT_HANDLE,
+                                        "a message to acknowledge has no receipt handle issued by this cluster")));
+            }
+            if (byPlace.size() > SOURCES_MAX) {
+                throw new BrokerError(
+                        ErrorCode.BAD_REQUEST,
+                        "at most " + SOURCES_MAX + " pairs of group and topic can be acknowledged together");
+            }
+        } catch (BrokerError refusal) {
+            answer.accept(new Claim.Rejected(refusal));
+            return;
+        }
+        Deque<SourceHandles> parts = new ArrayDeque<>();
+        byPlace.forEach((place, handles) -> parts.add(new SourceHandles(place, handles)));
+        Runnable notLeader = () -> answer.accept(new Claim.NotLeader());
+        consuming.term().executeAsLeader(() -> hold(parts, new ArrayList<>(), context, answer, notLeader), notLeader);
+    }
+
+    private void hold(
+            Deque<SourceHandles> parts,
+            List<ReservedInput> held,
+            CallContext context,
+            Consumer<Claim> answer,
+            Runnable notLeader) {
+        if (parts.isEmpty()) {
+            held(held, answer, notLeader);
+            return;
+        }
+        SourceHandles part = parts.removeFirst();
+        consuming
+                .term()
+                .enter(
+                        part.place.group,
+                        part.place.topic,
+                        room -> {
+                            long now = consuming.nowMillis();
+                            for (ReceiptHandle handle : part.handles) {
+                                if (room.subscription.held.use(handle, now) == HandleStatus.VALID) {
+                                    room.subscription.held.hold(handle, consuming.holder(context), now + HOLD_MILLIS);
+                                }
+                                held.add(new ReservedInput(part.place, handle));
+                            }
+                            room.wake();
+                            hold(parts, held, context, answer, notLeader);
+                        },
+                        notLeader);
+    }
+
+    private void held(List<ReservedInput> held, Consumer<Claim> answer, Runnable notLeader) {
+        List<ConditionalEnqueue.LeasedMessage> leases = held.stream()
+                .map(input -> new ConditionalEnqueue.LeasedMessage(
+                        input.place.group,
+                        input.place.topic.topicId(),
+                        input.handle.queueId(),
+                        input.handle.offset(),
+                        input.handle.nonce()))
+                .toList();
+        // The entry refers to these leases, so they must be committed before it.
+        consuming.proposer().onCommit(outcome -> {
+            if (outcome.isDone()) {
+                answer.accept(new Claim.Held(leases, () -> settled(held)));
+            } else if (outcome.isBusy()) {
+                answer.accept(new Claim.Rejected(BrokerError.later("the log accepts no entries now")));
+            } else {
+                notLeader.run();
+            }
+        });
+    }
+
+    /**
+     * Applies the committed acknowledgements to the leader's state, even if a lease was renewed or reassigned
+     * meanwhile.
+     */
+    private void settled(List<ReservedInput> held) {
+        LeaderSubscriptions term = consuming.term();
+        Runnable nextLeaderKnows = () -> {};
+        term.executeAsLeader(
+                () -> held.forEach(input -> term.enter(
+                        input.place.group,
+                        input.place.topic,
+                        room -> {
+                            room.subscription.held.settled(input.handle);
+                            room.wake();
+                        },
+                        nextLeaderKnows)),
+                nextLeaderKnows);
+    }
+}

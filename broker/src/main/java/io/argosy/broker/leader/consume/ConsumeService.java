@@ -1,0 +1,776 @@
+package io.argosy.broker.leader.consume;
+
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.Caller;
+import io.argosy.broker.api.ErrorCode;
+import io.argosy.broker.api.MessageLeases;
+import io.argosy.broker.api.Offsets;
+import io.argosy.broker.api.PendingRequest;
+import io.argosy.broker.api.QueueReads;
+import io.argosy.broker.leader.core.CommandProposer;
+import io.argosy.broker.leader.core.CommandProposer.Outcome;
+import io.argosy.broker.leader.core.LeaderMemoryBudget;
+import io.argosy.broker.leader.core.Leadership;
+import io.argosy.broker.leader.core.TopicAccessChecker;
+import io.argosy.broker.leader.deadletter.DeadLetterLister;
+import io.argosy.broker.leader.deadletter.DeadLetterMover;
+import io.argosy.broker.leader.deadletter.DeadLetterOperations;
+import io.argosy.broker.leader.deadletter.ManualDeadLetterMove;
+import io.argosy.broker.leader.deadletter.RedriveJob;
+import io.argosy.broker.leader.deadletter.RetentionDeadLetterJob;
+import io.argosy.broker.leader.leases.AbsentFilterBacklog;
+import io.argosy.broker.leader.leases.ConsumeConfig;
+import io.argosy.broker.leader.leases.ConsumerGroupPolicies;
+import io.argosy.broker.leader.leases.EventLoop;
+import io.argosy.broker.leader.leases.FailureBackoff;
+import io.argosy.broker.leader.leases.FilterBacklogCounter;
+import io.argosy.broker.leader.leases.FilterScanner;
+import io.argosy.broker.leader.leases.LeaderSubscriptions;
+import io.argosy.broker.leader.leases.LeaseContext;
+import io.argosy.broker.leader.leases.ProgressReplicator;
+import io.argosy.broker.leader.leases.QueueMessageSource;
+import io.argosy.broker.leader.publish.AtomicAckClaimer;
+import io.argosy.broker.leader.session.ClientLiveness;
+import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.ConsumerGroupSettings.Pause;
+import io.argosy.broker.state.command.ResolveDeletion;
+import io.argosy.broker.state.command.UndoWindow;
+import io.argosy.broker.state.filter.MessageFilter;
+import io.argosy.broker.state.group.ConsumerGroupTable;
+import io.argosy.broker.state.group.DeleteConsumerGroup;
+import io.argosy.broker.state.group.DeleteTopicProgress;
+import io.argosy.broker.state.group.GroupQueueKey;
+import io.argosy.broker.state.group.Lease;
+import io.argosy.broker.state.group.ProgressChange;
+import io.argosy.broker.state.group.QueueProgress;
+import io.argosy.broker.state.queue.QueueIndex;
+import io.argosy.broker.state.queue.QueueReader;
+import io.argosy.broker.state.topic.TopicCatalog;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.raft.RaftNode;
+import io.argosy.server.listener.ByteBudget;
+import io.argosy.wire.route.HandleBrokerGroupParser;
+import io.argosy.wire.route.RouteSource.TopicQueues;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiPredicate;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.LongFunction;
+
+/**
+ * Assembles the leader's consumer APIs, and implements the operators' commands on consumer groups. One event loop
+ * thread owns the state that is not yet replicated. Worker threads load and encode messages.
+ */
+public final class ConsumeService implements AutoCloseable, DeadLetterOperations {
+
+    private static final long SWEEP_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    /**
+     * The dependencies of {@link ConsumeService}.
+     *
+     * @param brokerGroup the name of this broker group
+     * @param workers a small thread pool that may block on the store and encodes messages
+     * @param responseBytes the memory budget for responses, shared with all other client reads
+     * @param memory the memory for tracking messages while this replica is the leader
+     * @param filtersKept whether the feature level allows consumers' filters to be replicated
+     * @param usersNamed whether the feature level allows log entries to name a client's user
+     */
+    public record Dependencies(
+            RaftNode raft,
+            CommandProposer proposals,
+            Leadership leadership,
+            TopicCatalog topics,
+            TopicAccessChecker uses,
+            ConsumerGroupTable applied,
+            ClientLiveness liveness,
+            String brokerGroup,
+            Executor workers,
+            ByteBudget responseBytes,
+            LeaderMemoryBudget memory,
+            RetryFeatures attempts,
+            BooleanSupplier filtersKept,
+            BooleanSupplier usersNamed,
+            InstantSource clock) {}
+
+    /**
+     * The feature switches and settings for failed delivery attempts.
+     *
+     * @param limited whether delivery attempts are limited, which requires that all replicas support dead-letter queues
+     * @param failuresKept whether log entries may include the reason for a negative acknowledgement
+     * @param backoff whether a consumer group may back off when all its messages fail, which requires that operators
+     *     can disable the backoff
+     * @param ackTimeouts whether the feature level has acknowledgement timeouts and renewable leases
+     * @param dlqRetention the retention period of dead-letter topics
+     */
+    public record RetryFeatures(
+            BooleanSupplier limited,
+            BooleanSupplier failuresKept,
+            BooleanSupplier backoff,
+            BooleanSupplier ackTimeouts,
+            Duration dlqRetention) {}
+
+    private final Dependencies parts;
+    private final int brokerGroup;
+
+    private final EventLoop loop;
+    private final ProgressReplicator proposer;
+    private final LeaderSubscriptions term;
+    private final LeaseService leaseCalls;
+    private final DeadLetterMover deadLetters;
+    private final PullService pulls;
+    private final StartOffsetResolver starts = new StartOffsetResolver(this);
+    private final ReadPositionTracker positions = new ReadPositionTracker();
+
+    private final ConsumerGroupPolicies policies;
+    private final LeaseContext leases;
+    /** Whether a consumer has requested messages. Only then is the event loop notified of new messages. */
+    private volatile boolean consumed;
+
+    /**
+     * Tests whether remoting consumers of a group read a topic. The group's other consumers then receive nothing from
+     * it.
+     */
+    private volatile BiPredicate<String, String> readElsewhere = (group, topic) -> false;
+
+    private volatile RemotingConsumerCoordinator remoting = RemotingConsumerCoordinator.NONE;
+
+    private volatile Function<String, List<TopicQueues>> elsewhere = topic -> List.of();
+
+    /** Limits the number of long-polling requests; each takes one unit. */
+    private final ByteBudget parkingSlots;
+
+    /**
+     * Returns the name under which leases record a client. Below the required feature level, this is the bare client
+     * ID.
+     */
+    String holder(Caller caller) {
+        return parts.usersNamed().getAsBoolean() ? caller.client() : caller.clientId();
+    }
+
+    ConsumeService(Dependencies parts, ConsumeConfig config, QueueMessageSource queueMessages, EventLoop loop) {
+        this.parts = parts;
+        this.brokerGroup = HandleBrokerGroupParser.mark(parts.brokerGroup());
+
+        this.parkingSlots = new ByteBudget(config.parkedMax(), 0);
+
+        this.loop = loop;
+        this.proposer = new ProgressReplicator(parts.proposals(), loop, parts.clock());
+        this.policies = new ConsumerGroupPolicies(
+                parts.applied(),
+                parts.attempts().limited(),
+                parts.filtersKept(),
+                parts.attempts().backoff(),
+                parts.attempts().ackTimeouts());
+
+        this.leases = new LeaseContext(
+                parts.raft(),
+                parts.leadership(),
+                config,
+                parts.memory(),
+                proposer,
+                loop,
+                parts.workers(),
+                parts.clock(),
+                queueMessages,
+                new FilterScanner(queueMessages, parts.workers()),
+                policies,
+                parts.applied(),
+                parts.topics(),
+                parts.proposals(),
+                parts.liveness());
+        this.term = new LeaderSubscriptions(leases, this::failed);
+        this.deadLetters = new DeadLetterMover(leases, term, parts.attempts().dlqRetention());
+
+        this.pulls = new PullService(this);
+        this.leaseCalls = new LeaseService(this, new MissingTopicWaiters(this));
+        term.onEnd(pulls::termEnded);
+        proposer.onLost(() -> term.restart(parts.leadership().view()));
+        loop.onTurnEnd(() -> {
+            term.flush();
+            proposer.flush();
+        });
+        parts.leadership()
+                .onChange(() ->
+                        loop.execute(() -> term.leadership(parts.leadership().view())));
+        parts.liveness().onGone(clientId -> loop.execute(() -> release(clientId)));
+        parts.liveness().onDisconnected(clientId -> loop.execute(() -> term.disconnected(clientId)));
+        parts.topics().onChange(change -> {
+            if (change instanceof TopicCatalog.Change.Deleted) {
+                loop.execute(this::dropDeletedTopics);
+            } else if (change instanceof TopicCatalog.Change.Altered altered) {
+                term.executeAsLeader(
+                        () -> term.keysOf(altered.topic().topicId()).forEach(term::reopen), () -> {});
+            }
+        });
+        loop.execute(() -> {
+            term.leadership(parts.leadership().view());
+            sweep();
+        });
+    }
+
+    /**
+     * Creates the service and starts its event loop. Call this before the first entry is applied, because the service
+     * listens for new messages.
+     *
+     * @param loop an event loop that is not started yet; {@link #close} closes it
+     */
+    public static ConsumeService start(
+            Dependencies parts, ConsumeConfig config, QueueIndex index, QueueReader reader, EventLoop loop) {
+        ConsumeService consuming = new ConsumeService(parts, config, QueueMessageSource.of(index, reader), loop);
+        index.onAdvance(consuming::advanced);
+        loop.start();
+        return consuming;
+    }
+
+    /** Stops the event loop. Pending requests get no response. */
+    @Override
+    public void close() {
+        loop.close();
+    }
+
+    /**
+     * Skips time for an application's test. Leases expire accordingly, whereas an ordinary clock jump would shift them.
+     * Thread-safe.
+     *
+     * @param moveClock advances the clock; runs on the event loop, so that the clock and the leases change atomically
+     */
+    public CompletableFuture<Void> skipTime(Duration time, Runnable moveClock) {
+        return CompletableFuture.runAsync(
+                () -> {
+                    moveClock.run();
+                    term.skipTime(time);
+                },
+                loop::execute);
+    }
+
+    /** @param places returns the locations of a topic in other broker groups */
+    public void setRemotePlacements(Function<String, List<TopicQueues>> places) {
+        elsewhere = places;
+    }
+
+    List<TopicQueues> elsewhere(String topic) {
+        return elsewhere.apply(topic);
+    }
+
+    /**
+     * Sets the test for whether remoting consumers of a group read a topic. While they do, receive requests return
+     * nothing.
+     */
+    public void yieldToRemoting(BiPredicate<String, String> others) {
+        readElsewhere = others;
+    }
+
+    /** Sets the listener for the pulls and commits of remoting consumers. */
+    public void track(RemotingConsumerCoordinator consumers) {
+        remoting = consumers;
+    }
+
+    RemotingConsumerCoordinator remoting() {
+        return remoting;
+    }
+
+    boolean isReadElsewhere(String group, String topic) {
+        return readElsewhere.test(group, topic);
+    }
+
+    /**
+     * Fixes the start offsets in these topics now, if the group starts at the latest message and has no offsets yet. A
+     * simple consumer polls broker groups in turn, and would otherwise miss messages that arrive here before its first
+     * poll. Thread-safe.
+     */
+    public void fixStartOffsets(String group, Set<String> topics) {
+        if (!policies.startsAtLatest(group)) {
+            return;
+        }
+        for (String name : topics) {
+            parts.topics()
+                    .topic(name)
+                    .filter(topic -> !parts.applied().hasProgress(group, topic.topicId()))
+                    .ifPresent(topic -> {
+                        consumed = true;
+                        term.executeAsLeader(() -> term.enter(group, topic, room -> {}, () -> {}), () -> {});
+                    });
+        }
+    }
+
+    /**
+     * Records that a pull or remoting consumer of the group subscribes to the topic, which may not exist. Thread-safe.
+     */
+    public void subscribed(String group, String topic) {
+        starts.subscribed(group, topic);
+    }
+
+    /** Returns the last read offsets of the pull and remoting consumers that this replica serves. */
+    public ReadPositionTracker positions() {
+        return positions;
+    }
+
+    StartOffsetResolver starts() {
+        return starts;
+    }
+
+    /**
+     * Creates the consumer group if necessary and then runs the action. Fails the request if the creation fails.
+     * Thread-safe.
+     */
+    public void withGroup(String group, PendingRequest completion, Runnable action) {
+        if (parts.applied().exists(group)) {
+            action.run();
+            return;
+        }
+        onLeaderLoop(completion, () -> {
+            if (!rejectIfOverloaded(completion)) {
+                term.ensureGroup(group);
+                whenCommitted(completion, action);
+            }
+        });
+    }
+
+    /**
+     * Runs the action on the event loop if this replica is the leader, and otherwise fails the request. Thread-safe.
+     */
+    void onLeaderLoop(PendingRequest completion, Runnable action) {
+        term.executeAsLeader(action, completion::notLeader);
+    }
+
+    /**
+     * Runs the action on a worker after a quorum has confirmed the leadership. Concurrent requests share one
+     * confirmation. Thread-safe.
+     */
+    void afterQuorumRound(PendingRequest completion, Runnable action) {
+        onLeaderLoop(completion, () -> {
+            CompletableFuture<Void> unused = term.confirmation()
+                    .thenRunAsync(action, parts.workers())
+                    .whenComplete((done, failure) -> {
+                        if (failure != null) {
+                            completion.notLeader();
+                        }
+                    });
+        });
+    }
+
+    /** Runs the action once all proposed changes are committed, or fails the request if they are not. */
+    void whenCommitted(PendingRequest completion, Runnable action) {
+        proposer.onCommit(outcome -> {
+            if (outcome.isDone()) {
+                action.run();
+            } else if (outcome instanceof CommandProposer.Outcome.NotLeader) {
+                completion.notLeader();
+            } else {
+                completion.reject(ErrorCode.HA_NOT_AVAILABLE, "the log accepts no entries now; retry the request");
+            }
+        });
+    }
+
+    public MessageLeases leases() {
+        return leaseCalls;
+    }
+
+    public QueueReads reads() {
+        return pulls;
+    }
+
+    public Offsets offsets() {
+        return new OffsetService(this);
+    }
+
+    /** Returns the service that reserves input messages for an atomic send that also acknowledges them. */
+    public AtomicAckClaimer inputs() {
+        AtomicSendLeaseExtender claims = new AtomicSendLeaseExtender(this);
+        return (inputs, context, answer) -> {
+            consumed = true;
+            claims.claim(inputs, context, answer);
+        };
+    }
+
+    /** How an operator changes the offset of a consumer group. */
+    public enum ResetMode {
+        /** Discards the group's leases and acknowledgements in the queue. */
+        SEEK,
+        /** Keeps the leases and acknowledgements after the new offset. */
+        SKIP
+    }
+
+    /**
+     * Deletes a consumer group and its offsets, after all its pending changes are committed. Rejected while a consumer
+     * of the group is long polling. Thread-safe.
+     */
+    public void deleteGroup(String group, Consumer<Outcome<?>> answer) {
+        deleteGroup(group, 0, answer);
+    }
+
+    /** @param untilMillis the time until which the deletion can be undone; 0 if it is permanent */
+    public void deleteGroup(String group, long untilMillis, Consumer<Outcome<?>> answer) {
+        replaceGroup(
+                group, nonce -> new DeleteConsumerGroup(parts.clock().millis(), group, nonce, untilMillis), answer);
+    }
+
+    /**
+     * Restores a deleted consumer group under the name. Rejected in the same cases as {@link #deleteGroup}. A
+     * successful outcome carries an {@link UndoWindow.Result}. Thread-safe.
+     */
+    public void undeleteGroup(int groupId, String name, UndoWindow.Action step, Consumer<Outcome<?>> answer) {
+        long now = parts.clock().millis();
+        replaceGroup(
+                name,
+                nonce -> ResolveDeletion.ofGroup(now, groupId, step, now + UndoWindow.DELETION.toMillis(), nonce, name),
+                answer);
+    }
+
+    /** @param command builds, from a new nonce, the command that deletes or replaces the group with this name */
+    private void replaceGroup(String group, LongFunction<Command> command, Consumer<Outcome<?>> answer) {
+        asLeader(answer, () -> {
+            if (term.isWaitedFor(group)) {
+                answer.accept(retryLater("a consumer of group " + group + " is waiting for messages: stop it first"));
+                return;
+            }
+            term.groupDeleted(group);
+            proposer.onCommit(outcome -> {
+                if (outcome.isDone()) {
+                    proposeReplacement(group, command.apply(term.nextNonce()), answer);
+                } else {
+                    answer.accept(outcome);
+                }
+            });
+        });
+    }
+
+    /** Runs an operator's command on the event loop if this replica is the leader, and otherwise fails it. */
+    private void asLeader(Consumer<Outcome<?>> answer, Runnable command) {
+        term.executeAsLeader(command, () -> answer.accept(ProgressReplicator.NOT_LEADER));
+    }
+
+    private static Outcome<?> retryLater(String why) {
+        return new Outcome.Rejected<>(BrokerError.later(why));
+    }
+
+    /**
+     * Deletes a consumer group's offsets in a topic, after all its pending changes are committed. Rejected while a
+     * consumer of the group is long polling the topic. Thread-safe.
+     */
+    public void forgetTopic(String group, int topicId, Consumer<Outcome<?>> answer) {
+        LeaderSubscriptions.GroupTopicKey key = new LeaderSubscriptions.GroupTopicKey(group, topicId);
+        asLeader(answer, () -> {
+            if (term.isWaitedFor(key) || !term.suspend(key)) {
+                answer.accept(retryLater("a consumer of group " + group
+                        + " is waiting for messages of the topic, or a seek is in progress: stop it first"));
+                return;
+            }
+            proposer.onCommit(stored -> {
+                if (!stored.isDone()) {
+                    answer.accept(stored);
+                    term.resumeOnceStored(key, stored);
+                } else if (term.isSuspended(key)) {
+                    proposeToForget(key, answer);
+                } else {
+                    answer.accept(ProgressReplicator.NOT_LEADER); // The leader's term has ended in the meantime.
+                }
+            });
+        });
+    }
+
+    private void proposeToForget(LeaderSubscriptions.GroupTopicKey key, Consumer<Outcome<?>> answer) {
+        parts.proposals()
+                .propose(
+                        new DeleteTopicProgress(parts.clock().millis(), key.group(), key.topicId()),
+                        outcome -> loop.execute(() -> {
+                            term.resume(key);
+                            answer.accept(outcome);
+                        }));
+    }
+
+    /**
+     * Sets a consumer group's offsets, after all its pending changes are committed. Delivery from the topic is
+     * suspended in the meantime. After {@link Outcome.Later}, the change still takes effect unless the leader changes.
+     * Thread-safe.
+     *
+     * @param offsets the new offsets by queue ID
+     */
+    public void seek(
+            String group, int topicId, ResetMode move, Map<Integer, Long> offsets, Consumer<Outcome<?>> answer) {
+        LeaderSubscriptions.GroupTopicKey key = new LeaderSubscriptions.GroupTopicKey(group, topicId);
+        asLeader(answer, () -> {
+            if (!term.suspend(key)) {
+                answer.accept(retryLater("another seek or skip of this group is in progress: try again in a moment"));
+                return;
+            }
+            proposer.onCommit(outcome -> {
+                if (!outcome.isDone()) {
+                    term.resume(key);
+                    // The seek has not been proposed, so it cannot take effect later.
+                    answer.accept(outcome.isBusy() ? new Outcome.Unknown<>() : outcome);
+                } else if (term.isSuspended(key)) {
+                    proposeSeek(key, move, offsets, answer);
+                } else {
+                    // The leader's term has ended in the meantime, even if it was elected again.
+                    answer.accept(ProgressReplicator.NOT_LEADER);
+                }
+            });
+        });
+    }
+
+    private void proposeSeek(
+            LeaderSubscriptions.GroupTopicKey key,
+            ResetMode move,
+            Map<Integer, Long> offsets,
+            Consumer<Outcome<?>> answer) {
+        long handlesFrom = term.nextNonce();
+        // Older broker versions would treat a stale lease as valid.
+        boolean inOrder = policies.filtersAreKept()
+                && parts.topics().topic(key.topicId()).filter(TopicView::isFifo).isPresent();
+        Map<Integer, QueueProgress> before = parts.applied().copyOf(key.group(), key.topicId());
+        boolean received = before.values().stream().anyMatch(QueueProgress::opened);
+        offsets.forEach((queueId, offset) -> {
+            OffsetResetPlan place = new OffsetResetPlan(move, offset, handlesFrom);
+            QueueProgress known = before.get(queueId);
+            List<ProgressChange> changes;
+            if (known == null && !received) {
+                changes = place.firstChanges(!before.isEmpty());
+            } else if (known != null && inOrder) {
+                changes = place.changes(known, nowMillis());
+            } else {
+                changes = List.of(place.change());
+            }
+            changes.forEach(change -> proposer.now(new GroupQueueKey(key.group(), key.topicId(), queueId), change));
+        });
+        proposer.onCommit(sought -> {
+            answer.accept(sought);
+            term.resumeOnceStored(key, sought);
+        });
+    }
+
+    @Override
+    public void listDeadLetters(
+            String group, MessageFilter filter, int queueId, long from, Consumer<DeadLetterPage> answer) {
+        new DeadLetterLister(deadLetters, group, filter).list(queueId, from, answer);
+    }
+
+    @Override
+    public void redrive(
+            String group, List<DeadLetterRef> letters, RedriveOptions options, Consumer<RedriveResult> answer) {
+        new RedriveJob(deadLetters, group, options, answer).start(letters);
+    }
+
+    @Override
+    public void redrive(
+            String group, MessageFilter filter, int max, RedriveOptions options, Consumer<RedriveResult> answer) {
+        new RedriveJob(deadLetters, group, options, answer).start(filter, max);
+    }
+
+    @Override
+    public void deadLetter(String group, String topic, int queueId, long offset, Consumer<MoveResult> answer) {
+        consumed = true;
+        ManualDeadLetterMove.begin(deadLetters, group, topic, queueId, offset, answer);
+    }
+
+    /**
+     * Dead-letters the delivered but unacknowledged messages that retention is about to delete. Runs the action when
+     * that is done or has timed out. Thread-safe.
+     *
+     * @param deleted the affected queues, each with the first offset that is retained
+     * @param full tests whether the log has no space for dead-letter messages
+     */
+    public void expire(Map<GroupQueueKey, Long> deleted, BooleanSupplier full, Runnable then) {
+        if (deleted.isEmpty() || !policies.limitsAttempts()) {
+            then.run();
+            return;
+        }
+        consumed = true;
+        RetentionDeadLetterJob.begin(deadLetters, deleted, full, then);
+    }
+
+    /** Lists the group's filters that still apply although no consumer uses them, with their backlog. Thread-safe. */
+    public void absentFilters(String group, Consumer<List<AbsentFilterBacklog>> answer) {
+        FilterBacklogCounter.count(leases, group, answer);
+    }
+
+    /**
+     * Returns the number of the group's filters in the topic that still apply although no consumer uses them.
+     * Thread-safe.
+     */
+    public int countAbsentFilters(String group, TopicView topic) {
+        return FilterBacklogCounter.filters(leases, group, topic);
+    }
+
+    /**
+     * Runs the action on a worker once all pending changes are applied, or immediately if this replica is not the
+     * leader.
+     */
+    public void whenApplied(Runnable action) {
+        Runnable onWorker = () -> parts.workers().execute(action);
+        term.executeAsLeader(() -> proposer.onCommit(outcome -> onWorker.run()), onWorker);
+    }
+
+    private void proposeReplacement(String group, Command command, Consumer<Outcome<?>> answer) {
+        parts.proposals()
+                .propose(
+                        command,
+                        Object.class,
+                        outcome -> loop.execute(() -> {
+                            // Consumers that arrived in the meantime have loaded the old group's offsets.
+                            term.groupDeleted(group);
+                            answer.accept(outcome);
+                        }));
+    }
+
+    /** Starts to notify the event loop of new messages. A request must call this before it reads a queue. */
+    void watchQueues() {
+        consumed = true;
+    }
+
+    /** Notifies waiting consumers that a queue has new messages. Called on the applier thread. */
+    void advanced(int topicId, int queueId, long maxOffset) {
+        if (!consumed) {
+            return; // Typical for followers, where waking the loop for each batch would cost more than applying it.
+        }
+        loop.execute(() -> {
+            term.advanced(topicId, queueId, maxOffset);
+            pulls.advanced(topicId, queueId, maxOffset);
+        });
+    }
+
+    // ---- for the request handlers ----
+
+    Dependencies parts() {
+        return parts;
+    }
+
+    long nowMillis() {
+        return parts.clock().millis();
+    }
+
+    /** Returns the operator's pause of the consumer group; empty if the group is not paused. Thread-safe. */
+    Optional<Pause> pause(String group) {
+        return policies.pause(group, nowMillis());
+    }
+
+    /**
+     * Rejects the request if too many changes await replication, and returns whether it did. Runs on the event loop.
+     */
+    boolean rejectIfOverloaded(PendingRequest completion) {
+        if (!proposer.overloaded()) {
+            return false;
+        }
+        completion.reject(ProgressReplicator.overloadError());
+        return true;
+    }
+
+    FilterScanner scanner() {
+        return leases.scanner();
+    }
+
+    /** Returns whether this is the last delivery attempt that the consumer group allows. Thread-safe. */
+    public boolean isLastAttempt(String group, int attempt) {
+        return policies.isLast(group, attempt);
+    }
+
+    /**
+     * Returns the group's backoff in the topic; empty unless this replica is the leader and all messages fail.
+     * Thread-safe.
+     */
+    public Optional<FailureBackoff.BackoffStatus> backoff(String group, int topicId) {
+        return term.backoff(new LeaderSubscriptions.GroupTopicKey(group, topicId));
+    }
+
+    ConsumerGroupPolicies policies() {
+        return policies;
+    }
+
+    DeadLetterMover deadLetters() {
+        return deadLetters;
+    }
+
+    ConsumeConfig config() {
+        return leases.config();
+    }
+
+    EventLoop loop() {
+        return loop;
+    }
+
+    /** Returns the hash that identifies this broker group in receipt handles. */
+    int brokerGroup() {
+        return brokerGroup;
+    }
+
+    public QueueMessageSource queueMessages() {
+        return leases.queueMessages();
+    }
+
+    ProgressReplicator proposer() {
+        return proposer;
+    }
+
+    LeaderSubscriptions term() {
+        return term;
+    }
+
+    /** Returns the caller's share of the slots for long-polling requests. */
+    ByteBudget parkingSlots(Caller caller) {
+        return parkingSlots.of(caller.identity().user());
+    }
+
+    /** Creates the memory reservation for one response, within the caller's share. */
+    ResponseMemory responseMemory(Caller caller) {
+        return new ResponseMemory(parts.responseBytes().of(caller.identity().user()));
+    }
+
+    // ---- on the event loop ----
+
+    private void failed(
+            LeaderSubscriptions.ActiveSubscription room, GroupQueueKey queue, long offset, Lease lease, String reason) {
+        deadLetters.add(new DeadLetterMover.MoveRequest(
+                room, queue, offset, lease, reason, DeadLetterMover.MoveMode.THERE, problem -> {}));
+    }
+
+    private void release(String clientId) {
+        long now = parts.clock().millis();
+        long visibleAtMillis = now + ConsumeConfig.RELEASE_DELAY.toMillis();
+        term.consumers().left(clientId);
+        for (LeaderSubscriptions.ActiveSubscription room : List.copyOf(term.subscriptions())) {
+            room.subscription.held.followClock(now);
+            room.subscription.release(clientId, visibleAtMillis);
+            room.wake();
+        }
+    }
+
+    /**
+     * Runs periodic maintenance. It also releases the leases of clients that left before this replica became the
+     * leader, since their departure was never reported here.
+     */
+    private void sweep() {
+        Set<String> clients = new TreeSet<>();
+        term.subscriptions().forEach(room -> clients.addAll(room.subscription.held.autoRenewingClients()));
+        for (String client : clients) {
+            if (!parts.liveness().alive(client)) {
+                release(client);
+            }
+        }
+        term.consumers().forgetEnded();
+        term.confirmOldLeases();
+        term.refreshBackoffs();
+        loop.at(loop.nanoTime() + SWEEP_NANOS, this::sweep);
+    }
+
+    private void dropDeletedTopics() {
+        Set<Integer> gone = new HashSet<>();
+        term.subscriptions().forEach(room -> gone.add(room.key.topicId()));
+        gone.addAll(pulls.waitingTopics());
+        gone.removeIf(topicId -> parts.topics().topic(topicId).isPresent());
+        gone.forEach(topicId -> {
+            term.topicDeleted(topicId);
+            pulls.topicDeleted(topicId);
+        });
+    }
+}

@@ -1,0 +1,124 @@
+package io.argosy.broker.leader.consume;
+
+import io.argosy.broker.leader.session.ClientRegistry;
+import io.argosy.broker.state.group.ConsumerGroupTable;
+import io.argosy.wire.name.ResourceNames;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Expires consumer groups that have had no client and no offset change for the expiry period. Full topics no longer
+ * retain messages for an expired group. The group is deleted once a returning consumer could not notice the difference:
+ * it has no operator settings, and no message that it received is still stored.
+ *
+ * <p>Each replica measures inactivity from its own start, so a leader change does not restart the period. Only one
+ * thread may call {@link #check}.
+ */
+public final class ConsumerGroupExpiry {
+
+    private static final Logger log = LoggerFactory.getLogger(ConsumerGroupExpiry.class);
+    private static final long CHECK_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+    /** A group's change counter, and the time when the group last changed or had a client. */
+    private record LastActivity(long changes, long nanos) {}
+
+    private final Duration expiry;
+    private final ConsumerGroupTable groups;
+    private final BooleanSupplier active;
+    private final Function<String, List<String>> clients;
+    private final Consumer<String> deletion;
+    private final InstantSource clock;
+    private final LongSupplier nanoClock;
+    private final Map<String, LastActivity> used = new HashMap<>();
+    private final Set<String> expired = ConcurrentHashMap.newKeySet();
+    private long checkedNanos;
+    private long notActiveNanos;
+
+    /**
+     * @param expiry the inactivity period; zero disables expiry
+     * @param active whether this replica is the leader and the feature level allows consumer groups to be deleted
+     * @param clients returns the live clients of a consumer group
+     * @param deletion deletes a consumer group
+     */
+    public ConsumerGroupExpiry(
+            Duration expiry,
+            ConsumerGroupTable groups,
+            BooleanSupplier active,
+            Function<String, List<String>> clients,
+            Consumer<String> deletion,
+            InstantSource clock,
+            LongSupplier nanoClock) {
+        this.expiry = expiry;
+        this.groups = groups;
+        this.active = active;
+        this.clients = clients;
+        this.deletion = deletion;
+        this.clock = clock;
+        this.nanoClock = nanoClock;
+        this.checkedNanos = nanoClock.getAsLong() - CHECK_NANOS;
+        this.notActiveNanos = nanoClock.getAsLong();
+    }
+
+    /** Returns whether the group has been inactive for the expiry period. Thread-safe. */
+    public boolean isExpired(String group) {
+        return expired.contains(group);
+    }
+
+    /** Checks all consumer groups, at most once a minute. */
+    public void check() {
+        long now = nanoClock.getAsLong();
+        if (!active.getAsBoolean()) {
+            notActiveNanos = now;
+            expired.clear();
+        }
+        if (expiry.isZero() || now - checkedNanos < CHECK_NANOS) {
+            return;
+        }
+        checkedNanos = now;
+        // A new leader learns about the clients of other replicas within the grace period.
+        boolean knowsClients = now - notActiveNanos >= ClientRegistry.GRACE.toNanos();
+        // Redrive groups record which dead-letter messages were redriven, so they never expire.
+        List<String> names = groups.groups().stream()
+                .filter(name -> !name.startsWith(ResourceNames.REDRIVE_PREFIX))
+                .toList();
+        used.keySet().retainAll(names);
+        expired.retainAll(names);
+        for (String group : names) {
+            long changes = groups.changes(group);
+            LastActivity last = used.get(group);
+            if (last == null || last.changes != changes || !clients.apply(group).isEmpty()) {
+                used.put(group, new LastActivity(changes, now));
+                expired.remove(group);
+            } else if (knowsClients && now - last.nanos >= expiry.toNanos()) {
+                expire(group);
+            }
+        }
+    }
+
+    private void expire(String group) {
+        if (expired.add(group)) {
+            log.info(
+                    "a consumer group is inactive; full topics no longer retain messages for it group={} days={}",
+                    group,
+                    expiry.toDays());
+        }
+        if (!groups.settings(group).hasEffect(clock.millis()) && !groups.consumedRetained(group)) {
+            log.info("removing an inactive consumer group that has no retained messages left group={}", group);
+            // If a consumer arrives now and prevents the deletion, the period restarts.
+            used.remove(group);
+            deletion.accept(group);
+        }
+    }
+}

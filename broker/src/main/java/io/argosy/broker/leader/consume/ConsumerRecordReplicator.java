@@ -1,0 +1,138 @@
+package io.argosy.broker.leader.consume;
+
+import io.argosy.broker.leader.core.CommandProposer;
+import io.argosy.broker.leader.core.Leadership;
+import io.argosy.broker.state.command.RecordConsumers;
+import io.argosy.broker.state.group.ConsumerRecords;
+import java.time.InstantSource;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
+
+/**
+ * The leader's view of the {@link ConsumerRecords}. A change is visible at once and is replicated in the background,
+ * with one proposal in flight. Below the feature level, changes stay in memory and end with the term. Thread-safe:
+ * network threads and workers hold the lock for one lookup.
+ */
+public final class ConsumerRecordReplicator {
+
+    /** Maximum number of pending changes. The consumer's next request repeats a change that was dropped. */
+    private static final int PENDING_MAX = 10_000;
+
+    private final ConsumerRecords records;
+    private final CommandProposer proposals;
+    private final Leadership leadership;
+    private final BooleanSupplier featureOn;
+    private final Executor workers;
+    private final InstantSource clock;
+
+    /** The changes made in {@link #pendingTerm} that are not applied yet, oldest first. */
+    private final Map<UUID, RecordConsumers.Change> pending = new LinkedHashMap<>();
+
+    private long pendingTerm;
+    private boolean proposing;
+
+    public ConsumerRecordReplicator(
+            ConsumerRecords records,
+            CommandProposer proposals,
+            Leadership leadership,
+            BooleanSupplier featureOn,
+            Executor workers,
+            InstantSource clock) {
+        this.records = records;
+        this.proposals = proposals;
+        this.leadership = leadership;
+        this.featureOn = featureOn;
+        this.workers = workers;
+        this.clock = clock;
+    }
+
+    /** Returns whether the next leader will know the records. */
+    boolean isReplicated() {
+        return featureOn.getAsBoolean();
+    }
+
+    /** Returns the current Raft term. */
+    public long term() {
+        return leadership.view().term();
+    }
+
+    /** Returns the value of a record, or 0 if it does not exist. */
+    public synchronized long get(UUID digest) {
+        dropChangesOfEarlierTerm();
+        RecordConsumers.Change change = pending.get(digest);
+        return change != null ? change.value() : records.get(digest);
+    }
+
+    /** Deletes a record of any user. Has no effect on a follower. */
+    public void remove(UUID digest) {
+        put("", digest, 0);
+    }
+
+    /** Sets a record, which then uses this user's share of the table. Has no effect on a follower. */
+    public void put(String user, UUID digest, long value) {
+        synchronized (this) {
+            if (get(digest) == value || !leadership.view().self()) {
+                return;
+            }
+            pending.put(digest, new RecordConsumers.Change(user, digest, value));
+            if (pending.size() > PENDING_MAX) {
+                dropOldChangesOfBusiestUser();
+            }
+        }
+        flush();
+    }
+
+    /** Returns whether all changes are replicated. */
+    public synchronized boolean isIdle() {
+        dropChangesOfEarlierTerm();
+        return pending.isEmpty();
+    }
+
+    /** Proposes the pending changes. Call it regularly, to retry after the log has rejected a proposal. */
+    public void flush() {
+        List<RecordConsumers.Change> changes;
+        synchronized (this) {
+            if (proposing || isIdle() || !isReplicated()) {
+                return;
+            }
+            proposing = true;
+            changes =
+                    pending.values().stream().limit(RecordConsumers.CHANGES_MAX).toList();
+        }
+        proposals.propose(new RecordConsumers(clock.millis(), changes), outcome -> {
+            synchronized (this) {
+                proposing = false;
+                if (!outcome.isDone()) {
+                    return;
+                }
+                changes.forEach(change -> pending.remove(change.digest(), change));
+            }
+            workers.execute(this::flush);
+        });
+    }
+
+    /** Drops the older half of the changes of the user who has the most. Dropping many at once amortizes the search. */
+    private void dropOldChangesOfBusiestUser() {
+        List<RecordConsumers.Change> changes = Collections.max(
+                pending.values().stream()
+                        .collect(Collectors.groupingBy(RecordConsumers.Change::owner))
+                        .values(),
+                Comparator.comparingInt(List::size));
+        changes.subList(0, (changes.size() + 1) / 2).forEach(change -> pending.remove(change.digest()));
+    }
+
+    private void dropChangesOfEarlierTerm() {
+        long term = term();
+        if (term != pendingTerm) {
+            pendingTerm = term;
+            pending.clear();
+        }
+    }
+}

@@ -1,0 +1,114 @@
+package io.argosy.broker.leader.consume;
+
+import io.argosy.broker.api.ErrorCode;
+import io.argosy.broker.api.PendingRequest;
+import io.argosy.broker.leader.leases.EventLoop;
+import io.argosy.broker.state.topic.TopicCatalog.Change;
+import io.argosy.server.listener.ByteBudget;
+import io.argosy.wire.name.ResourceNames;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Holds receive requests for topics that do not exist yet. If topics are created by their first message, consumers
+ * often start before that, and they then wait for the topic as they would for a message. Runs on the event loop, except
+ * for {@link #mayAppear}.
+ */
+final class MissingTopicWaiters {
+
+    private static final Logger log = LoggerFactory.getLogger(MissingTopicWaiters.class);
+
+    /**
+     * Maximum number of missing topics that are logged, once each. The log is the only place that reveals a mistyped
+     * name.
+     */
+    private static final int NAMED_MAX = 1000;
+
+    private static final class WaitingReceive {
+
+        final String topic;
+        final ByteBudget slots;
+        final Runnable again;
+        Optional<EventLoop.Timer> timeout = Optional.empty();
+
+        WaitingReceive(String topic, ByteBudget slots, Runnable again) {
+            this.slots = slots;
+            this.topic = topic;
+            this.again = again;
+        }
+    }
+
+    private final ConsumeService consuming;
+
+    private final Map<String, Set<WaitingReceive>> waiting = new HashMap<>();
+    private final Set<String> named = new HashSet<>();
+
+    MissingTopicWaiters(ConsumeService consuming) {
+        this.consuming = consuming;
+        consuming.parts().topics().onChange(change -> {
+            if (change instanceof Change.Created created) {
+                consuming.loop().execute(() -> appeared(created.topic().name()));
+            }
+        });
+    }
+
+    /** Returns whether the first message, or the first dead-letter message, would create the topic. Thread-safe. */
+    boolean mayAppear(String topic) {
+        return ResourceNames.isDlqTopic(topic)
+                || (consuming.config().autoCreateTopics() && ResourceNames.creatable(topic));
+    }
+
+    /** @param retry restarts the receive request once the topic exists */
+    void await(
+            String topic, String group, ByteBudget slots, long untilNanos, PendingRequest completion, Runnable retry) {
+        if (consuming.parts().topics().topic(topic).isPresent()) {
+            retry.run();
+            return;
+        }
+        if (named.size() < NAMED_MAX && named.add(topic)) {
+            log.info(
+                    "a consumer group is waiting for a topic that will be created by its first message"
+                            + " topic={} group={}",
+                    topic,
+                    group);
+        }
+        if (!slots.take(1)) {
+            completion.reject(ErrorCode.TOO_MANY_REQUESTS, "too many receive requests are waiting for messages");
+            return;
+        }
+        WaitingReceive wait = new WaitingReceive(topic, slots, retry);
+        waiting.computeIfAbsent(topic, absent -> new LinkedHashSet<>()).add(wait);
+        wait.timeout = Optional.of(consuming.loop().at(untilNanos, () -> {
+            leave(wait);
+            completion.reject(
+                    ErrorCode.MESSAGE_NOT_FOUND,
+                    "there is no topic " + topic + " yet; it is created when the first message is sent");
+        }));
+        completion.onCancel(() -> consuming.loop().execute(() -> leave(wait)));
+    }
+
+    private void appeared(String topic) {
+        for (WaitingReceive wait : List.copyOf(waiting.getOrDefault(topic, Set.of()))) {
+            leave(wait);
+            wait.again.run();
+        }
+    }
+
+    private void leave(WaitingReceive wait) {
+        Set<WaitingReceive> others = waiting.get(wait.topic);
+        if (others != null && others.remove(wait)) {
+            wait.slots.release(1);
+            wait.timeout.ifPresent(EventLoop.Timer::cancel);
+            if (others.isEmpty()) {
+                waiting.remove(wait.topic);
+            }
+        }
+    }
+}

@@ -1,0 +1,151 @@
+package io.argosy.broker.leader.consume;
+
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.CallContext;
+import io.argosy.broker.api.Completion;
+import io.argosy.broker.api.EmptyResult;
+import io.argosy.broker.api.ErrorCode;
+import io.argosy.broker.api.Offsets;
+import io.argosy.broker.leader.core.TopicAccessChecker;
+import io.argosy.broker.leader.core.TopicAccessChecker.Use;
+import io.argosy.broker.leader.leases.LeaderSubscriptions;
+import io.argosy.broker.leader.leases.QueueMessageSource;
+import io.argosy.broker.state.group.ConsumerGroupTable;
+import io.argosy.broker.state.group.GroupQueueKey;
+import io.argosy.broker.state.group.ProgressChange;
+import io.argosy.broker.state.group.QueueProgress;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.wire.name.ResourceNames;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/** Implements {@link Offsets}. A request is validated on the calling thread; commits are ordered on the loop. */
+record OffsetService(ConsumeService consuming) implements Offsets {
+
+    @Override
+    public void commit(CallContext context, GroupQueue target, long offset, Completion<EmptyResult> completion) {
+        GroupQueueKey queue = authorize(context, target);
+        ConsumeValidator.offset(offset);
+        ReadPositionTracker.ClientPosition reader =
+                consuming.positions().reader(context, topicOf(queue), queue.queueId(), target.remoting());
+        if (reader.isStaleCommit(offset)) {
+            startInNewTopic(queue, completion);
+            return;
+        }
+        reader.committed(offset);
+        long before = consuming.parts().applied().pullOffset(queue).orElse(offset);
+        ProgressChange change = target.remoting()
+                ? movedTo(queue, consuming.remoting().commit(context, queue, offset))
+                : new ProgressChange.PullCommitted(offset);
+        consuming.onLeaderLoop(completion, () -> propose(queue, change, completion));
+        consuming.parts().liveness().recordReceived(context.client(), (int) Math.max(0, offset - before));
+    }
+
+    /** Replaces a stale commit: the group has read nothing of the new topic, unless it has an offset there. */
+    private void startInNewTopic(GroupQueueKey queue, Completion<EmptyResult> completion) {
+        if (consuming.parts().applied().copyOf(queue).isPresent()) {
+            completion.complete(EmptyResult.DONE);
+        } else {
+            consuming.onLeaderLoop(completion, () -> propose(queue, new ProgressChange.PullCommitted(0), completion));
+        }
+    }
+
+    /** Returns the change for a remoting consumer's commit, which also moves the group's consumers that use leases. */
+    private ProgressChange movedTo(GroupQueueKey queue, long offset) {
+        Optional<QueueProgress> opened =
+                consuming.parts().applied().copyOf(queue).filter(QueueProgress::opened);
+        if (opened.isEmpty()) {
+            return new ProgressChange.PullCommitted(offset);
+        }
+        return offset < opened.get().base()
+                ? new ProgressChange.OffsetReset(offset, opened.get().handlesFrom())
+                : new ProgressChange.Skipped(offset);
+    }
+
+    private void propose(GroupQueueKey queue, ProgressChange change, Completion<EmptyResult> completion) {
+        if (consuming.rejectIfOverloaded(completion)) {
+            return;
+        }
+        consuming.proposer().later(queue, change);
+        LeaderSubscriptions.GroupTopicKey key = new LeaderSubscriptions.GroupTopicKey(queue.group(), queue.topicId());
+        if (!(change instanceof ProgressChange.PullCommitted)
+                && consuming.term().isLoaded(key)) {
+            // Consumers that use leases continue at the new offset.
+            consuming.term().reopen(key);
+        }
+        consuming.whenCommitted(completion, () -> completion.complete(EmptyResult.DONE));
+    }
+
+    @Override
+    public void committed(CallContext context, GroupQueue target, Completion<Long> completion) {
+        GroupQueueKey queue = authorize(context, target);
+        TopicView topic = topicOf(queue);
+        if (target.remoting()) {
+            consuming.positions().reader(context, topic, queue.queueId(), true).forget();
+        }
+        Runnable respond = () -> completeCommitted(context, queue, target.remoting(), completion);
+        consuming.afterQuorumRound(
+                completion, () -> consuming.starts().commitIfLatest(queue.group(), topic, completion, respond));
+    }
+
+    private void completeCommitted(
+            CallContext context, GroupQueueKey queue, boolean remoting, Completion<Long> completion) {
+        ConsumerGroupTable applied = consuming.parts().applied();
+        OptionalLong offset = remoting
+                ? applied.copyOf(queue).map(QueueProgress::resumeOffset).orElse(OptionalLong.empty())
+                : applied.pullOffset(queue);
+        if (offset.isEmpty() && remoting) {
+            offset = consuming.starts().oldestIfWanted(queue);
+        }
+        if (offset.isPresent()) {
+            long resumeOffset =
+                    consuming.remoting().resumeOffset(context, queue).orElse(0);
+            completion.complete(Math.max(offset.getAsLong(), resumeOffset));
+        } else {
+            completion.reject(
+                    ErrorCode.OFFSET_NOT_FOUND, "group " + queue.group() + " committed no offset in this queue");
+        }
+    }
+
+    @Override
+    public void find(CallContext context, OffsetQuery query, Completion<Long> completion) {
+        ConsumeValidator.clientId(context);
+        String name = query.queue().topic();
+        Optional<TopicView> found = consuming.parts().uses().find(context, Use.SETTLE, name);
+        if (found.isEmpty() && ResourceNames.isDlqTopic(name)) {
+            // Routes list a dead-letter queue before its first message creates it.
+            consuming.afterQuorumRound(completion, () -> completion.complete(0L));
+            return;
+        }
+        TopicView topic = found.orElseThrow(() -> TopicAccessChecker.missing(name));
+        int queueId = ConsumeValidator.queueId(topic, query.queue());
+        if (query.position() == Position.TIMESTAMP && query.timestampMillis().isEmpty()) {
+            throw new BrokerError(
+                    ErrorCode.BAD_REQUEST, "a policy of BEGINNING, END or TIMESTAMP with its time is required");
+        }
+        consuming.afterQuorumRound(completion, () -> completion.complete(offsetOf(query, topic.topicId(), queueId)));
+    }
+
+    private long offsetOf(OffsetQuery query, int topicId, int queueId) {
+        QueueMessageSource queues = consuming.queueMessages();
+        return switch (query.position()) {
+            case BEGINNING -> queues.minOffset(topicId, queueId);
+            case END -> queues.maxOffset(topicId, queueId);
+            case TIMESTAMP ->
+                queues.offsetAt(topicId, queueId, query.timestampMillis().orElseThrow());
+        };
+    }
+
+    private GroupQueueKey authorize(CallContext context, GroupQueue target) {
+        ConsumeValidator.clientId(context);
+        TopicAccessChecker uses = consuming.parts().uses();
+        String group = uses.group(context, target.group());
+        TopicView topic = uses.get(context, Use.SETTLE, target.queue().topic());
+        return new GroupQueueKey(group, topic.topicId(), ConsumeValidator.queueId(topic, target.queue()));
+    }
+
+    private TopicView topicOf(GroupQueueKey queue) {
+        Optional<TopicView> topic = consuming.parts().topics().topic(queue.topicId());
+        return topic.orElseThrow(() -> new BrokerError(ErrorCode.TOPIC_NOT_FOUND, "the topic was deleted"));
+    }
+}

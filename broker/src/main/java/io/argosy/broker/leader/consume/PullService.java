@@ -1,0 +1,356 @@
+package io.argosy.broker.leader.consume;
+
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.CallContext;
+import io.argosy.broker.api.Completion;
+import io.argosy.broker.api.DeliveredMessage;
+import io.argosy.broker.api.ErrorCode;
+import io.argosy.broker.api.QueueReads;
+import io.argosy.broker.leader.core.TopicAccessChecker;
+import io.argosy.broker.leader.core.TopicAccessChecker.Use;
+import io.argosy.broker.leader.leases.EventLoop;
+import io.argosy.broker.leader.leases.FilterScanner;
+import io.argosy.broker.state.command.ConsumerGroupSettings.Pause;
+import io.argosy.broker.state.filter.MessageFilter;
+import io.argosy.broker.state.group.GroupQueueKey;
+import io.argosy.broker.state.message.DeliveryMetadata;
+import io.argosy.broker.state.queue.StoredMessage;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.wire.name.Namespaces;
+import io.argosy.wire.name.ResourceNames;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Implements {@link QueueReads}. A pull reads only applied messages and changes nothing, so it waits for a quorum only if
+ * its offset is beyond the end of the queue. Pulls wait on the loop and load messages on the workers.
+ */
+final class PullService implements QueueReads {
+
+    private static final Logger log = LoggerFactory.getLogger(PullService.class);
+
+    private static final long PAUSE_RECHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private record QueueKey(int topicId, int queueId) {}
+
+    private final ConsumeService consuming;
+    private final Map<QueueKey, Set<PendingPull>> waiting = new HashMap<>();
+
+    PullService(ConsumeService consuming) {
+        this.consuming = consuming;
+    }
+
+    @Override
+    public void pull(CallContext context, PullRequest request, Completion<PullResult> completion) {
+        consuming.watchQueues();
+        PendingPull pull = new PendingPull(request, context, completion);
+        consuming.onLeaderLoop(completion, pull::read);
+    }
+
+    // ---- on the event loop ----
+
+    void advanced(int topicId, int queueId, long maxOffset) {
+        List<PendingPull> ready = new ArrayList<>();
+        for (PendingPull pull : waiting.getOrDefault(new QueueKey(topicId, queueId), Set.of())) {
+            if (maxOffset > pull.from) {
+                ready.add(pull);
+            }
+        }
+        ready.forEach(pull -> {
+            pull.leave();
+            pull.resume();
+        });
+    }
+
+    void termEnded() {
+        endWaiting(queue -> true, pull -> pull.completion.notLeader());
+    }
+
+    /** Returns the IDs of the topics that have waiting pulls. */
+    List<Integer> waitingTopics() {
+        return waiting.keySet().stream().map(QueueKey::topicId).toList();
+    }
+
+    void topicDeleted(int topicId) {
+        endWaiting(
+                queue -> queue.topicId == topicId,
+                pull -> pull.completion.reject(TopicAccessChecker.missing(pull.topic.name())));
+    }
+
+    private void endWaiting(Predicate<QueueKey> queues, Consumer<PendingPull> end) {
+        for (PendingPull pull : waiting.values().stream().flatMap(Set::stream).toList()) {
+            if (queues.test(pull.key())) {
+                pull.leave();
+                end.accept(pull);
+            }
+        }
+    }
+
+    private final class PendingPull {
+
+        private final CallContext context;
+        private final String group;
+        private final TopicView topic;
+        private final int queueId;
+        private final MessageFilter filter;
+        private final boolean remoting;
+
+        /** Empty for tools and for lookups of one message, which have no position and ignore a pause. */
+        private final Optional<ReadPositionTracker.ClientPosition> reader;
+
+        private final long requested;
+
+        /** The next offset to read; the filter has rejected the messages before it. Written by one thread at a time. */
+        private volatile long from;
+
+        private final int messagesMax;
+        private final long pollUntilNanos;
+        private final Completion<PullResult> completion;
+        private final ResponseMemory memory;
+        private Optional<EventLoop.Timer> timeout = Optional.empty();
+        private boolean parked;
+        /** Whether a quorum has confirmed the leadership since the request arrived. */
+        private volatile boolean confirmed;
+
+        PendingPull(PullRequest request, CallContext context, Completion<PullResult> completion) {
+            ConsumeValidator.clientId(context);
+            this.context = context;
+            this.group = consuming.parts().uses().group(context, request.group());
+            this.topic = consuming
+                    .parts()
+                    .uses()
+                    .get(context, Use.READ, request.queue().topic());
+            this.queueId = ConsumeValidator.queueId(topic, request.queue());
+            this.filter = request.selector().compile();
+            this.remoting = request.mode() == PullMode.REMOTING_CONSUMER;
+            this.requested = ConsumeValidator.offset(request.offset());
+            this.from = requested;
+            this.reader = request.mode() != PullMode.LOOKUP && !ResourceNames.isToolGroup(group)
+                    ? Optional.of(consuming.positions().reader(context, topic, queueId, remoting))
+                    : Optional.empty();
+            this.messagesMax = ConsumeValidator.batchSize(request.messagesMax());
+            this.pollUntilNanos = ConsumeValidator.pollUntilNanos(
+                    request.waitMax(), context, consuming.loop().nanoTime());
+            this.completion = completion;
+            this.memory = consuming.responseMemory(context);
+        }
+
+        /** Resumes the pull after a wait, if the caller still has the permission. */
+        void resume() {
+            Optional<BrokerError> lost = consuming.parts().uses().revokedPermission(context, topic.name(), group);
+            if (lost.isPresent()) {
+                memory.release();
+                completion.reject(lost.get());
+            } else {
+                read();
+            }
+        }
+
+        void read() {
+            consuming.parts().workers().execute(this::load);
+        }
+
+        private void load() {
+            Optional<Pause> pause = reader.isPresent() ? consuming.pause(group) : Optional.empty();
+            if (pause.isPresent()) {
+                memory.release();
+                paused(pause.get());
+                return;
+            }
+            long max = consuming.queueMessages().maxOffset(topic.topicId(), queueId);
+            long min = consuming.queueMessages().minOffset(topic.topicId(), queueId);
+            if (requested > min
+                    && reader.filter(own -> own.isOfDeletedTopic(requested)).isPresent()) {
+                memory.release();
+                completion.complete(PullResult.empty(
+                        remoting ? ErrorCode.OFFSET_NOT_FOUND : ErrorCode.PRECONDITION_FAILED,
+                        ReadPositionTracker.recreated(
+                                Namespaces.strip(context.namespace(), topic.name()), requested, min),
+                        min));
+                return;
+            }
+            reader.ifPresent(own -> own.read(requested, from));
+            if (from > max && !confirmed) {
+                // A deposed leader does not know the end of the queue, and would make the client rewind.
+                consuming.afterQuorumRound(completion, () -> {
+                    confirmed = true;
+                    load();
+                });
+            } else if (from < min || from > max) {
+                memory.release();
+                long nearest = from < min ? min : max;
+                completion.complete(PullResult.empty(
+                        ErrorCode.OFFSET_NOT_FOUND,
+                        "offset " + from + " is outside of [" + min + ", " + max + "]",
+                        nearest));
+            } else if (from == max) {
+                memory.release();
+                consuming.loop().execute(this::park);
+            } else if (!memory.reserve()) {
+                consuming.loop().execute(this::awaitMemory);
+            } else {
+                CompletableFuture<Void> unused = find(max)
+                        .thenAcceptAsync(this::found, consuming.parts().workers())
+                        .whenComplete((done, failure) -> {
+                            if (failure != null) {
+                                failed(failure);
+                            }
+                        });
+            }
+        }
+
+        private void failed(Throwable failure) {
+            memory.release();
+            log.error("cannot read topic={} queueId={} offset={}", topic.name(), queueId, from, failure);
+            completion.reject(ErrorCode.INTERNAL_ERROR, "messages cannot be read now");
+        }
+
+        /**
+         * Responds for a paused group. A remoting consumer gets an error, which it logs before it retries. A pull
+         * consumer would throw an error to the application, so it gets an empty response.
+         */
+        private void paused(Pause pause) {
+            if (remoting) {
+                completion.reject(ErrorCode.FORBIDDEN, ReceiveOperation.paused(pause));
+                return;
+            }
+            EventLoop loop = consuming.loop();
+            loop.execute(() -> loop.at(
+                    loop.nanoTime() + Math.min(PAUSE_RECHECK_NANOS, pollUntilNanos - loop.nanoTime()),
+                    this::completeEmpty));
+        }
+
+        private CompletableFuture<FilterScanner.ScanResult> find(long max) {
+            MessageFilter applied =
+                    remoting ? consuming.remoting().filterOfPull(context, group, topic.name(), filter) : filter;
+            return applied.isAll()
+                    ? consuming
+                            .queueMessages()
+                            .read(topic.topicId(), queueId, from, messagesMax, memory.loadBytesMax())
+                            .thenApply(messages -> new FilterScanner.ScanResult(
+                                    messages.isEmpty()
+                                            ? from
+                                            : messages.get(messages.size() - 1).offset() + 1,
+                                    messages))
+                    : consuming
+                            .scanner()
+                            .scanQueue(
+                                    topic.topicId(), queueId, applied, from, max, messagesMax, memory.loadBytesMax());
+        }
+
+        private void found(FilterScanner.ScanResult sight) {
+            List<StoredMessage> messages = ResourceNames.isToolGroup(group)
+                    ? sight.matches()
+                    : sight.matches().stream()
+                            .filter(message -> message.isFor(group) && !isRetryOfOthers(message))
+                            .toList();
+            if (messages.isEmpty()) {
+                // The messages were filtered out, redriven to another group, or trimmed since the lookup.
+                from = Math.max(from, sight.end());
+                if (consuming.loop().nanoTime() - pollUntilNanos >= 0) {
+                    memory.release();
+                    reader.ifPresent(own -> own.read(requested, from));
+                    completeEmpty();
+                } else {
+                    load();
+                }
+                return;
+            }
+            if (!memory.growTo(messages.stream()
+                    .mapToLong(message -> message.bytes().remaining())
+                    .sum())) {
+                memory.release();
+                consuming.loop().execute(this::awaitMemory);
+                return;
+            }
+            List<DeliveredMessage> delivered = new ArrayList<>();
+            String told = Namespaces.strip(context.namespace(), topic.name());
+            for (StoredMessage message : messages) {
+                delivered.add(new DeliveredMessage(
+                        message.bytes(),
+                        DeliveryMetadata.pulled(told, queueId, message.offset(), message.timestampMillis())));
+            }
+            if (remoting) {
+                consuming.remoting().pulled(new GroupQueueKey(group, topic.topicId(), queueId), sight.end());
+            }
+            reader.ifPresent(own -> own.read(requested, sight.end()));
+            completion.complete(new PullResult(delivered, sight.end(), Optional.empty()));
+            memory.release();
+        }
+
+        private boolean isRetryOfOthers(StoredMessage message) {
+            return remoting
+                    && topic.name().startsWith(ResourceNames.RETRY_PREFIX)
+                    && consuming.remoting().isRetryOfOthers(context, group, message);
+        }
+
+        private void awaitMemory() {
+            memory.await(
+                    consuming.loop(),
+                    pollUntilNanos,
+                    completion,
+                    this::read,
+                    () -> completion.reject(ErrorCode.TOO_MANY_REQUESTS, ResponseMemory.EXHAUSTED));
+        }
+
+        private void park() {
+            consuming.term().whenLeading(this::parkWhileLeading, completion::notLeader);
+        }
+
+        private void parkWhileLeading() {
+            if (consuming.queueMessages().maxOffset(topic.topicId(), queueId) > from) {
+                read();
+                return;
+            }
+            if (consuming.loop().nanoTime() - pollUntilNanos >= 0) {
+                completeEmpty();
+                return;
+            }
+            Set<PendingPull> others = waiting.computeIfAbsent(key(), absent -> new LinkedHashSet<>());
+            if (others.size() >= consuming.config().parkedPerKeyMax()
+                    || !consuming.parkingSlots(context).take(1)) {
+                completion.reject(ErrorCode.TOO_MANY_REQUESTS, "too many pull requests are waiting for messages");
+                return;
+            }
+            parked = true;
+            others.add(this);
+            timeout = Optional.of(consuming.loop().at(pollUntilNanos, () -> {
+                leave();
+                completeEmpty();
+            }));
+            completion.onCancel(() -> consuming.loop().execute(this::leave));
+        }
+
+        private void completeEmpty() {
+            completion.complete(
+                    PullResult.empty(ErrorCode.MESSAGE_NOT_FOUND, "no message arrived within the polling time", from));
+        }
+
+        private void leave() {
+            if (parked) {
+                parked = false;
+                consuming.parkingSlots(context).release(1);
+                timeout.ifPresent(EventLoop.Timer::cancel);
+                waiting.computeIfPresent(key(), (key, pulls) -> {
+                    pulls.remove(this);
+                    return pulls.isEmpty() ? null : pulls;
+                });
+            }
+        }
+
+        private QueueKey key() {
+            return new QueueKey(topic.topicId(), queueId);
+        }
+    }
+}

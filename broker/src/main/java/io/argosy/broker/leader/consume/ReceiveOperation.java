@@ -1,0 +1,571 @@
+package io.argosy.broker.leader.consume;
+
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.CallContext;
+import io.argosy.broker.api.Completion;
+import io.argosy.broker.api.DeliveredMessage;
+import io.argosy.broker.api.ErrorCode;
+import io.argosy.broker.api.MessageLeases.LeaseMode;
+import io.argosy.broker.api.MessageLeases.ReceiveRequest;
+import io.argosy.broker.leader.core.TopicAccessChecker;
+import io.argosy.broker.leader.core.TopicAccessChecker.Use;
+import io.argosy.broker.leader.leases.EventLoop;
+import io.argosy.broker.leader.leases.FailureBackoff;
+import io.argosy.broker.leader.leases.LeaderSubscriptions;
+import io.argosy.broker.leader.leases.LeaderSubscriptions.ActiveSubscription;
+import io.argosy.broker.leader.leases.LeasedBatch;
+import io.argosy.broker.leader.leases.LeasedBatch.LeasedRange;
+import io.argosy.broker.leader.leases.ProgressReplicator;
+import io.argosy.broker.leader.leases.ReceiptHandle;
+import io.argosy.broker.leader.leases.SubscriptionDispatcher;
+import io.argosy.broker.state.command.BrokerGroupStage;
+import io.argosy.broker.state.command.ConsumerGroupSettings.Pause;
+import io.argosy.broker.state.filter.MessageFilter;
+import io.argosy.broker.state.group.Lease;
+import io.argosy.broker.state.message.DeliveryMetadata;
+import io.argosy.broker.state.queue.StoredMessage;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.raft.RaftNode;
+import io.argosy.wire.name.Namespaces;
+import io.argosy.wire.protocol.LeaseRenewal;
+import io.argosy.wire.route.HandleBrokerGroupParser;
+import io.argosy.wire.route.RouteSource.TopicQueues;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One receive request, from its arrival to its completion. Runs on the event loop; workers load the messages and
+ * complete the request.
+ *
+ * <p>Messages are returned only after a quorum round that began after the request arrived (D21), so a deposed leader
+ * delivers nothing. A long poll costs one timer and one queue entry. If there is no memory for the messages, their
+ * leases are undone and the request waits for memory.
+ */
+final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
+
+    private static final Logger log = LoggerFactory.getLogger(ReceiveOperation.class);
+
+    private static final long TURN_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /**
+     * The shorter polling limit while a broker group is draining, when one broker group is often empty and another has
+     * a backlog.
+     */
+    private static final long DRAINING_TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+    private final ConsumeService consuming;
+    private final String group;
+    private final TopicView topic;
+    private final int messagesMax;
+    private final boolean autoRenew;
+    /** Whether the push consumer has announced that it renews its leases. */
+    private final boolean renews;
+    /** The invisible duration that a simple consumer requests; 0 for a push consumer. */
+    private final long invisibleMillis;
+
+    private final long attemptKey;
+    private final long pollUntilNanos;
+    private final String clientId;
+    private final MessageFilter filter;
+    private final CallContext context;
+    private final Completion<List<DeliveredMessage>> completion;
+    private final ResponseMemory memory;
+
+    private Optional<ActiveSubscription> active = Optional.empty();
+    private Optional<EventLoop.Timer> timeout = Optional.empty();
+    private boolean parked;
+    private boolean finished;
+
+    /** @throws BrokerError if the request is invalid or not permitted */
+    ReceiveOperation(
+            ConsumeService consuming,
+            ReceiveRequest request,
+            CallContext context,
+            Completion<List<DeliveredMessage>> completion) {
+        ConsumeValidator.clientId(context);
+        this.consuming = consuming;
+        this.context = context;
+        this.completion = completion;
+        this.memory = consuming.responseMemory(context);
+        this.group = consuming.parts().uses().group(context, request.source().group());
+        this.topic =
+                consuming.parts().uses().get(context, Use.READ, request.source().topic());
+        this.filter = request.selector().compile();
+        this.clientId = consuming.holder(context);
+        this.messagesMax = ConsumeValidator.batchSize(request.messagesMax());
+        this.autoRenew = request.mode() != LeaseMode.TIMED;
+        this.renews = request.mode() == LeaseMode.RENEWABLE;
+        this.invisibleMillis = autoRenew
+                ? 0
+                : ConsumeValidator.invisibleMillis(
+                        request.invisibleDuration(), ConsumeValidator.RECEIVE_INVISIBLE_MILLIS_MIN);
+        this.attemptKey = request.attemptId().isEmpty()
+                ? 0
+                : HandleBrokerGroupParser.hashOf(clientId + '\n' + request.attemptId()) | 1;
+        long askedNanos = consuming.loop().nanoTime() - context.waitedNanos();
+        long untilNanos = ConsumeValidator.pollUntilNanos(
+                request.waitMax(), context, consuming.loop().nanoTime());
+        long turnNanos = autoRenew ? Long.MAX_VALUE : turnNanos();
+        this.pollUntilNanos = untilNanos - askedNanos > turnNanos ? askedNanos + turnNanos : untilNanos;
+    }
+
+    /**
+     * Returns how long a simple consumer may poll here. It polls broker groups in turn, and the next one may have
+     * messages.
+     */
+    private long turnNanos() {
+        List<TopicQueues> others = consuming.elsewhere(topic.name());
+        if (others.isEmpty()) {
+            return Long.MAX_VALUE;
+        }
+        boolean drains = consuming.parts().topics().stage() != BrokerGroupStage.SERVING
+                || others.stream().anyMatch(place -> place.group().leaving());
+        return drains ? DRAINING_TURN_NANOS : TURN_NANOS;
+    }
+
+    /** Starts the request. Must be called on the event loop while this replica is the leader. */
+    void enter() {
+        consuming.term().ensureGroup(group);
+        consuming.term().enter(group, topic, this::entered, completion::notLeader);
+    }
+
+    private void entered(ActiveSubscription opened) {
+        active = Optional.of(opened);
+        consuming.term().consumers().polled(clientId);
+        opened.subscription.held.expire(consuming.nowMillis());
+        if (consuming.proposer().overloaded()) {
+            reject(ProgressReplicator.overloadError());
+        } else if (!tryAgain()) {
+            park(opened);
+        }
+        opened.wake();
+    }
+
+    private void park(ActiveSubscription opened) {
+        if (consuming.loop().nanoTime() - pollUntilNanos >= 0) {
+            rejectEmpty();
+            return;
+        }
+        if (opened.waiters.size() >= consuming.config().parkedPerKeyMax()
+                || !consuming.parkingSlots(context).take(1)) {
+            reject(ErrorCode.TOO_MANY_REQUESTS, "too many receive requests are waiting for messages");
+            return;
+        }
+        parked = true;
+        opened.waiters.addLast(this);
+        timeout = Optional.of(consuming.loop().at(pollUntilNanos, () -> {
+            leave();
+            rejectEmpty();
+        }));
+        completion.onCancel(() -> consuming.loop().execute(() -> {
+            if (parked) {
+                leave();
+                finished = true;
+            }
+        }));
+    }
+
+    /** Removes the request from the waiters, after a timeout or a cancellation. */
+    private void leave() {
+        active.ifPresent(opened -> opened.waiters.remove(this));
+        unpark();
+    }
+
+    private void unpark() {
+        if (parked) {
+            parked = false;
+            consuming.parkingSlots(context).release(1);
+            timeout.ifPresent(EventLoop.Timer::cancel);
+        }
+    }
+
+    @Override
+    public boolean tryAgain() {
+        if (finished || completion.cancelled()) {
+            unpark();
+            memory.release();
+            return true;
+        }
+        if (parked) {
+            Optional<BrokerError> lost = consuming.parts().uses().revokedPermission(context, topic.name(), group);
+            if (lost.isPresent()) {
+                unpark();
+                memory.release();
+                reject(lost.get());
+                return true;
+            }
+        }
+        ActiveSubscription opened = active.orElseThrow();
+        SubscriptionDispatcher subscription = opened.subscription;
+        long now = consuming.nowMillis();
+        if (consuming.policies().pause(group, now).isPresent() || consuming.isReadElsewhere(group, topic.name())) {
+            opened.retrySoon();
+            return false;
+        }
+        SubscriptionDispatcher.LeaseRequest claim = claim(now);
+        LeasedBatch handOut = subscription.held.repeat(claim, now);
+        boolean something = !handOut.isEmpty() || subscription.hasMessages();
+        if (something && !memory.reserve()) {
+            awaitMemory();
+            return true;
+        }
+        if (handOut.isEmpty()) {
+            handOut = subscription.take(claim);
+        }
+        if (handOut.isEmpty()) {
+            if (consuming.term().consumers().isInTrial(clientId)) {
+                opened.retrySoon(); // More suspected poison messages may be waiting for this trial to end.
+            }
+            if (opened.backoff.isActive()) {
+                opened.awaitTrial();
+            }
+            memory.release();
+            SubscriptionDispatcher.StallReason shortage = subscription.shortage();
+            if (shortage != SubscriptionDispatcher.StallReason.NONE) {
+                opened.logShortage(shortage);
+            }
+            if (shortage.isOfMemory()) {
+                opened.retrySoon();
+            }
+            return false;
+        }
+        unpark();
+        consuming.term().responses().add(handOut);
+        if (handOut.repeated()) {
+            subscription.held.repeated(handOut);
+        }
+        deliver(handOut);
+        return true;
+    }
+
+    /** The lease is chosen now, because the group's settings can change while the request waits. */
+    private SubscriptionDispatcher.LeaseRequest claim(long nowMillis) {
+        Lease.Kind kind;
+        long leaseMillis;
+        if (!autoRenew) {
+            kind = Lease.Kind.TIMED;
+            leaseMillis = invisibleMillis;
+        } else if (renews && consuming.policies().hasAckTimeouts()) {
+            kind = Lease.Kind.RENEWABLE;
+            leaseMillis = LeaseRenewal.LEASE.toMillis();
+        } else {
+            kind = Lease.Kind.PUSH;
+            leaseMillis = consuming.policies().ackTimeout(group, topic.isFifo()).toMillis();
+        }
+        long nonce = consuming.term().nextNonce();
+        // A key of 0 would mark the lease as confirmed, so the nonce stands in for a missing attempt id.
+        long key = attemptKey == 0 && autoRenew ? nonce : attemptKey;
+        return new SubscriptionDispatcher.LeaseRequest(
+                messagesMax, clientId, key, nowMillis + leaseMillis, nonce, kind, autoRenew, filter);
+    }
+
+    private void awaitMemory() {
+        unpark();
+        memory.await(consuming.loop(), pollUntilNanos, completion, this::onMemoryReserved, () -> {
+            reject(ErrorCode.TOO_MANY_REQUESTS, ResponseMemory.EXHAUSTED);
+            active.orElseThrow().wake();
+        });
+    }
+
+    private void onMemoryReserved() {
+        ActiveSubscription opened = active.orElseThrow();
+        if (opened.closed()) {
+            memory.release();
+            completion.notLeader();
+        } else {
+            entered(opened);
+        }
+    }
+
+    @Override
+    public void notLeader() {
+        unpark();
+        completion.notLeader();
+    }
+
+    @Override
+    public void topicDeleted() {
+        unpark();
+        reject(TopicAccessChecker.missing(topic.name()));
+    }
+
+    static String paused(Pause pause) {
+        return "the consumer group is paused until " + Instant.ofEpochMilli(pause.untilMillis()) + ": "
+                + pause.reason();
+    }
+
+    private void rejectEmpty() {
+        Optional<Pause> pause = consuming.pause(group);
+        if (pause.isPresent()) {
+            reject(ErrorCode.MESSAGE_NOT_FOUND, paused(pause.get()));
+            return;
+        }
+        if (consuming.isReadElsewhere(group, topic.name())) {
+            reject(
+                    ErrorCode.MESSAGE_NOT_FOUND,
+                    "remoting consumers of the group are reading this topic: stop them before using this client");
+            return;
+        }
+        SubscriptionDispatcher subscription = active.orElseThrow().subscription;
+        Optional<FailureBackoff.BackoffStatus> waiting =
+                active.orElseThrow().backoff.status();
+        if (waiting.isPresent() && subscription.hasMessages()) {
+            reject(
+                    ErrorCode.MESSAGE_NOT_FOUND,
+                    "all messages of this topic delivered to the group have failed since "
+                            + Instant.ofEpochMilli(waiting.get().sinceMillis())
+                            + ": the group receives one message every " + FailureBackoff.TRIAL_MILLIS / 1000
+                            + " s until one succeeds");
+            return;
+        }
+        reject(
+                ErrorCode.MESSAGE_NOT_FOUND,
+                switch (subscription.shortage()) {
+                    case NONE -> "no message arrived within the polling time";
+                    case HOLDS_ALL_IT_MAY ->
+                        "the group has reached its limit of "
+                                + consuming.config().leasesMax()
+                                + " in-flight messages for this topic: delivery resumes when messages are acknowledged or"
+                                + " their invisible duration expires";
+                    case MEMORY_FOR_HELD ->
+                        "the group has " + subscription.held.count()
+                                + " in-flight messages of this topic, and the broker's memory for the in-flight messages of"
+                                + " all groups is exhausted, or this user's share of it: delivery resumes when messages are"
+                                + " acknowledged or their invisible duration expires";
+                    case MEMORY_FOR_BACKLOG ->
+                        "old messages of this topic are still unacknowledged, and the broker has no memory left to"
+                                + " track the messages after them: delivery resumes when the group acknowledges the old messages";
+                });
+    }
+
+    private void reject(ErrorCode code, String text) {
+        reject(new BrokerError(code, text));
+    }
+
+    private void reject(BrokerError refusal) {
+        finished = true;
+        memory.release();
+        completion.reject(refusal);
+    }
+
+    private void deliver(LeasedBatch handOut) {
+        finished = true;
+        if (active.orElseThrow().subscription.isInOrder()) {
+            deliverOnceStored(handOut);
+            return;
+        }
+        CompletableFuture<Void> confirmed = consuming.term().confirmation();
+        consuming.parts().workers().execute(() -> loadAndRespond(handOut, confirmed));
+    }
+
+    /**
+     * Delivers after the leases are committed. Otherwise the next leader could give the next message of a message group
+     * to another consumer.
+     */
+    private void deliverOnceStored(LeasedBatch handOut) {
+        consuming.proposer().onCommit(outcome -> {
+            if (outcome.isDone()) {
+                // The commit proves that this replica was the leader after the request arrived.
+                consuming
+                        .parts()
+                        .workers()
+                        .execute(() -> loadAndRespond(handOut, CompletableFuture.completedFuture(null)));
+            } else if (outcome.isBusy()) {
+                deliverOnceStored(handOut);
+            } else {
+                consuming.term().responses().remove(handOut);
+                memory.release();
+                completion.notLeader();
+            }
+        });
+    }
+
+    private void loadAndRespond(LeasedBatch handOut, CompletableFuture<Void> confirmed) {
+        CompletableFuture<Void> unused = new DeliveryLoader(consuming.queueMessages(), topic.topicId(), handOut, memory)
+                .load()
+                .thenAcceptBothAsync(
+                        confirmed,
+                        (loaded, done) -> respond(handOut, loaded),
+                        consuming.parts().workers())
+                .whenComplete((done, failure) -> {
+                    if (failure != null) {
+                        failed(handOut, failure);
+                    }
+                });
+    }
+
+    private void respond(LeasedBatch handOut, DeliveryLoader loaded) {
+        if (!loaded.all().allMatch(message -> message.isFor(group))) {
+            // Nothing is sent yet. A response would let the client confirm a lease that includes the skipped messages,
+            // and if the skip were then lost in a failover, they would block their message groups until the timeout.
+            memory.release();
+            consuming.loop().execute(() -> revoke(handOut, Optional.of(loaded), false));
+            return;
+        }
+        List<DeliveredMessage> messages = new ArrayList<>();
+        for (int i = 0; i < handOut.slices().size(); i++) {
+            for (StoredMessage message : loaded.messages(i)) {
+                messages.add(delivered(handOut.slices().get(i), message));
+            }
+        }
+        boolean reaches = !messages.isEmpty() && completion.completeUnlessCancelled(messages);
+        if (reaches) {
+            consuming.parts().liveness().recordReceived(clientId, messages.size());
+        }
+        memory.release();
+        if (!reaches || messages.size() < handOut.messages()) {
+            consuming.loop().execute(() -> revoke(handOut, Optional.of(loaded), reaches));
+        } else {
+            consuming.term().responses().remove(handOut);
+        }
+    }
+
+    private DeliveredMessage delivered(LeasedRange slice, StoredMessage message) {
+        long groupHash = active.orElseThrow().subscription.held.groupHash();
+        String handle = ReceiptHandle.of(slice.queue().ref, groupHash, message.offset(), slice.lease())
+                .encode(consuming.brokerGroup());
+        return new DeliveredMessage(
+                message.bytes(),
+                new DeliveryMetadata(
+                        Namespaces.strip(context.namespace(), topic.name()),
+                        slice.queue().ref.queueId(),
+                        message.offset(),
+                        message.timestampMillis(),
+                        Optional.of(handle),
+                        slice.lease().attempt(),
+                        autoRenew ? Optional.empty() : Optional.of(Duration.ofMillis(invisibleMillis))));
+    }
+
+    /**
+     * Undoes the leases of messages that do not reach the client, and continues the request if it has no response yet.
+     */
+    private void revoke(LeasedBatch handOut, Optional<DeliveryLoader> loading, boolean answered) {
+        ActiveSubscription opened = active.orElseThrow();
+        if (opened.closed()) {
+            enterAgain(() -> revoke(handOut, loading, answered), () -> {
+                consuming.term().responses().remove(handOut);
+                if (!answered && !completion.cancelled()) {
+                    completion.notLeader();
+                }
+            });
+            return;
+        }
+        boolean lost = false;
+        boolean skipped = false;
+        boolean undone = consuming.term().responses().remove(handOut);
+        for (int i = 0; i < handOut.slices().size(); i++) {
+            LeasedRange slice = handOut.slices().get(i);
+            int queueId = slice.queue().ref.queueId();
+            List<StoredMessage> loaded = loading.isPresent() ? loading.get().messages(i) : List.of();
+            List<StoredMessage> sent = answered ? loaded : List.of();
+            long min = consuming.queueMessages().minOffset(topic.topicId(), queueId);
+            for (StoredMessage message : loaded) {
+                if (!message.isFor(group)) {
+                    opened.subscription.held.skip(queueId, message.offset());
+                    skipped = true;
+                }
+            }
+            if (undone || answered) {
+                long offset = slice.first();
+                for (StoredMessage message : sent) {
+                    leftOut(opened, slice, offset, message.offset(), undone);
+                    offset = message.offset() + 1;
+                }
+                leftOut(opened, slice, offset, slice.first() + slice.count(), undone);
+            }
+            // This must follow the undo, so that the messages have no lease and count as deleted unread.
+            if (min > slice.first()) {
+                lost = true;
+                opened.subscription.held.dropBelow(queueId, min);
+            }
+        }
+        if (!answered && !completion.cancelled()) {
+            if (loading.filter(DeliveryLoader::foundNoMemory).isPresent()) {
+                finished = false;
+                awaitMemory();
+                return;
+            }
+            if (skipped
+                    && consuming.loop().nanoTime() - pollUntilNanos >= 0
+                    && loading.orElseThrow().all().noneMatch(message -> message.isFor(group))) {
+                rejectEmpty();
+                opened.wake();
+                return;
+            }
+            if (lost || skipped) {
+                // The messages were trimmed, or redriven to another group; there may be others.
+                finished = false;
+                entered(opened);
+                return;
+            }
+            reject(ErrorCode.INTERNAL_ERROR, "messages cannot be read now");
+        }
+        opened.wake();
+    }
+
+    /** Reopens the subscription after a seek or a change of the topic. The leases remain valid across both. */
+    private void enterAgain(Runnable action, Runnable notLeader) {
+        LeaderSubscriptions term = consuming.term();
+        if (consuming.parts().topics().topic(topic.topicId()).isEmpty()) {
+            notLeader.run();
+            return;
+        }
+        Consumer<ActiveSubscription> entered = opened -> {
+            active = Optional.of(opened);
+            action.run();
+        };
+        term.whenLeading(() -> term.enter(group, topic, entered, notLeader), notLeader);
+    }
+
+    /**
+     * Handles messages that the response lacks. Their leases are undone, or only shortened if another response to the same
+     * request may have carried them.
+     */
+    private void leftOut(ActiveSubscription opened, LeasedRange slice, long from, long to, boolean undone) {
+        if (undone) {
+            undo(opened, slice, from, to);
+        } else if (from < to) {
+            opened.subscription.held.pushLeases.leftOut(
+                    new LeasedRange(slice.queue(), from, (int) (to - from), slice.lease()), consuming.nowMillis());
+        }
+    }
+
+    private static void undo(ActiveSubscription opened, LeasedRange slice, long from, long to) {
+        if (from < to) {
+            opened.subscription.held.undo(slice.queue().ref.queueId(), from, (int) (to - from), slice.lease());
+        }
+    }
+
+    private void failed(LeasedBatch handOut, Throwable failure) {
+        memory.release();
+        Throwable cause =
+                failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
+        if (cause instanceof RaftNode.NotLeaderException) {
+            completion.notLeader();
+            // Undo the leases, in case this replica remains the leader.
+            consuming.loop().execute(() -> revokeUnsent(handOut));
+        } else {
+            log.error("cannot deliver group={} topic={}", group, topic.name(), cause);
+            consuming.loop().execute(() -> revoke(handOut, Optional.empty(), false));
+        }
+    }
+
+    private void revokeUnsent(LeasedBatch handOut) {
+        ActiveSubscription opened = active.orElseThrow();
+        if (consuming.term().responses().remove(handOut) && !opened.closed()) {
+            for (LeasedRange slice : handOut.slices()) {
+                undo(opened, slice, slice.first(), slice.first() + slice.count());
+            }
+            opened.wake();
+        }
+    }
+}

@@ -1,0 +1,149 @@
+package io.argosy.broker.leader.core;
+
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.Completion;
+import io.argosy.broker.api.PendingRequest;
+import io.argosy.broker.state.command.Command;
+import io.argosy.raft.LogEntry;
+import io.argosy.raft.ProposeResult;
+import io.argosy.raft.RaftNode;
+import io.argosy.raft.ReplicaId;
+import java.nio.ByteBuffer;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/**
+ * Proposes the leader's commands to the Raft log. The proposer receives the state machine's result of the command, or
+ * the reason why the command was not applied.
+ */
+public record CommandProposer(RaftNode raft, CommandProposer.Results results) {
+
+    /**
+     * Looks up the result of an applied entry. Valid on the applier thread, directly after the batch that contains the
+     * entry.
+     */
+    @FunctionalInterface
+    public interface Results {
+        <R> R result(long logIndex, Class<R> type);
+    }
+
+    /** The outcome of a proposal. */
+    public sealed interface Outcome<R> {
+
+        /** The command was committed, and this replica has applied it. */
+        record Done<R>(R result) implements Outcome<R> {}
+
+        /** The command was not stored, because the log currently accepts no entries. It can be retried. */
+        record Busy<R>(String reason) implements Outcome<R> {}
+
+        /** The command was not stored, because this replica is not the leader. Names the leader if it is known. */
+        record NotLeader<R>(Optional<ReplicaId> leader) implements Outcome<R> {}
+
+        /** The outcome is unknown: the command may still take effect. */
+        record Unknown<R>() implements Outcome<R> {}
+
+        /** The command was rejected and had no effect. */
+        record Rejected<R>(BrokerError why) implements Outcome<R> {}
+
+        /** Applies the next step to a successful result, and returns any other outcome unchanged. */
+        default <S> Outcome<S> then(Function<R, Outcome<S>> next) {
+            return this instanceof Done<R> done ? next.apply(done.result) : asFailure();
+        }
+
+        /** Casts an unsuccessful outcome to another result type, so that a dependent operation can return it. */
+        @SuppressWarnings("unchecked") // Only a successful outcome holds a result.
+        default <S> Outcome<S> asFailure() {
+            if (isDone()) {
+                throw new IllegalStateException("it was done: " + this);
+            }
+            return (Outcome<S>) this;
+        }
+
+        /**
+         * Returns the error for the client if the command had no effect and a retry at another replica would not help.
+         */
+        default Optional<BrokerError> error() {
+            return this instanceof Busy<R> busy
+                    ? Optional.of(BrokerError.later(busy.reason))
+                    : this instanceof Rejected<R> refused ? Optional.of(refused.why) : Optional.empty();
+        }
+
+        default boolean isDone() {
+            return this instanceof Done;
+        }
+
+        default boolean isBusy() {
+            return this instanceof Busy;
+        }
+
+        /** Ends a request with this outcome. */
+        default void complete(Completion<R> completion) {
+            if (this instanceof Done<R> done) {
+                completion.complete(done.result);
+            } else {
+                end(completion);
+            }
+        }
+
+        /**
+         * Ends a request whose command did not succeed. Either the client gets an error, or the protocol handler
+         * retries at the next leader.
+         */
+        default void end(PendingRequest sink) {
+            Optional<BrokerError> refusal = error();
+            if (refusal.isPresent()) {
+                sink.reject(refusal.get());
+            } else if (this instanceof Unknown) {
+                sink.outcomeUnknown();
+            } else if (this instanceof NotLeader) {
+                sink.notLeader();
+            } else {
+                throw new IllegalStateException("it was done: " + this);
+            }
+        }
+    }
+
+    /** Proposes a command whose result the caller does not need. */
+    public void propose(Command command, Consumer<Outcome<Object>> listener) {
+        propose(command.encode(), Object.class, listener);
+    }
+
+    public <R> void propose(Command command, Class<R> type, Consumer<Outcome<R>> listener) {
+        propose(command.encode(), type, listener);
+    }
+
+    /**
+     * Proposes an encoded command and calls the listener once: on the applier thread if the command was applied,
+     * otherwise on any thread, possibly before this method returns. The caller must not hold a lock that the listener
+     * takes.
+     *
+     * @param payload one encoded command; must not be modified afterwards
+     * @param type the result type of the command
+     */
+    public <R> void propose(ByteBuffer payload, Class<R> type, Consumer<Outcome<R>> listener) {
+        raft.propose(payload, LogEntry.crcOf(payload), result -> listener.accept(outcome(result, type)));
+    }
+
+    /**
+     * Returns a future that completes once a quorum has confirmed this replica's leadership and all earlier committed
+     * entries are applied. The future fails if this replica is not the leader.
+     */
+    public CompletableFuture<Long> confirm() {
+        return raft.readIndex();
+    }
+
+    private <R> Outcome<R> outcome(ProposeResult result, Class<R> type) {
+        if (result instanceof ProposeResult.Committed committed) {
+            return new Outcome.Done<>(results.result(committed.index(), type));
+        }
+        if (result instanceof ProposeResult.Busy busy) {
+            return new Outcome.Busy<>(busy.reason());
+        }
+        if (result instanceof ProposeResult.NotLeader elsewhere) {
+            return new Outcome.NotLeader<>(elsewhere.leader());
+        }
+        return new Outcome.Unknown<>();
+    }
+}

@@ -1,0 +1,74 @@
+package io.argosy.broker.leader.core;
+
+import io.argosy.raft.LogEntry;
+import io.argosy.raft.RaftRole;
+import io.argosy.raft.ReplicaId;
+import io.argosy.raft.RoleChange;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+
+/**
+ * Tracks the broker group's leader for the layers above Raft. A new leader serves requests only after it has applied an
+ * entry of its own term. Until then, entries committed in earlier terms may not be visible locally (thesis 6.4).
+ */
+public final class LeadershipTracker implements Leadership {
+
+    private final ReplicaId self;
+    private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
+
+    // Written under the monitor by the Raft loop and the applier thread; read by any thread.
+    private volatile View view = View.NONE;
+    private RaftRole role = RaftRole.FOLLOWER;
+    private long appliedTerm;
+
+    public LeadershipTracker(ReplicaId self) {
+        this.self = self;
+    }
+
+    @Override
+    public View view() {
+        return view;
+    }
+
+    @Override
+    public void onChange(Runnable listener) {
+        listeners.add(listener);
+    }
+
+    /** Handles a Raft role change. Called by the Raft event loop. */
+    public void roleChanged(RoleChange change) {
+        synchronized (this) {
+            if (change.term() < view.term()) {
+                return;
+            }
+            role = change.role();
+            boolean leading = change.role() == RaftRole.LEADER;
+            boolean serving = leading && appliedTerm == change.term();
+            // A new leader does not report itself until it serves, so that calls are held instead of being forwarded to
+            // itself.
+            Optional<ReplicaId> leader = leading ? Optional.of(self).filter(id -> serving) : change.leader();
+            view = new View(change.term(), leader, serving);
+        }
+        listeners.forEach(Runnable::run);
+    }
+
+    /**
+     * Notes the term of newly applied entries. Called on the applier thread, after the entries are visible to readers.
+     */
+    public void applied(List<LogEntry> entries) {
+        long term = entries.get(entries.size() - 1).term();
+        synchronized (this) {
+            if (term == appliedTerm) {
+                return;
+            }
+            appliedTerm = term;
+            boolean serving = role == RaftRole.LEADER && view.term() == term;
+            if (!serving || view.self()) {
+                return;
+            }
+            view = new View(term, Optional.of(self), true);
+        }
+        listeners.forEach(Runnable::run);
+    }
+}

@@ -1,0 +1,47 @@
+package io.argosy.broker.leader.core;
+
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.Caller;
+import io.argosy.broker.api.ErrorCode;
+import io.argosy.wire.access.AccessPermission;
+import io.argosy.wire.access.AccessPermission.Action;
+import io.argosy.wire.access.AccessPermission.Resource;
+import io.argosy.wire.access.AuthenticationResult;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/**
+ * Authorizes client actions. Every use of a topic or consumer group is checked here, mostly through {@link TopicAccessChecker}.
+ * Implementations must be thread-safe and cheap, because each single send calls them.
+ */
+@FunctionalInterface
+public interface ResourceAuthorizer {
+
+    /** Allows every client to do everything. */
+    ResourceAuthorizer OPEN = (caller, action, resource, name) -> true;
+
+    boolean allows(Caller caller, Action action, Resource resource, String name);
+
+    /** @throws BrokerError if the caller lacks the permission */
+    default void require(Caller caller, Action action, Resource resource, String name) {
+        if (!allows(caller, action, resource, name)) {
+            throw denial(caller, new AccessPermission(action, resource, name, false));
+        }
+    }
+
+    /**
+     * Charges a topic or a consumer group to the user's quota, unless it exists already. Call this after the permission
+     * check and before a request that may create it.
+     *
+     * @return the error if the user has reached the quota
+     */
+    default Optional<BrokerError> reserve(Supplier<AuthenticationResult> identity, Resource resource, String name) {
+        return Optional.empty();
+    }
+
+    /** Returns the error for a client that lacks a permission. */
+    default BrokerError denial(Caller caller, AccessPermission missing) {
+        return new BrokerError(
+                ErrorCode.FORBIDDEN, "client " + caller.clientId() + " lacks the permission to " + missing);
+    }
+}

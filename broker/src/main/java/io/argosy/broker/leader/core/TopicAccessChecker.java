@@ -1,0 +1,123 @@
+package io.argosy.broker.leader.core;
+
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.Caller;
+import io.argosy.broker.api.ErrorCode;
+import io.argosy.broker.state.topic.TopicCatalog;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.wire.access.AccessPermission.Action;
+import io.argosy.wire.access.AccessPermission.Resource;
+import io.argosy.wire.access.AuthenticationResult;
+import io.argosy.wire.name.ResourceNames;
+import io.argosy.wire.route.RouteEncoder;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/**
+ * Resolves the topics and consumer groups that client requests name. It checks that the name is valid, that the topic
+ * exists and allows the operation, and that the caller has the permission. A failed check throws a {@link BrokerError}.
+ * Thread-safe.
+ */
+public record TopicAccessChecker(TopicCatalog topics, ResourceAuthorizer access) {
+
+    /** The operation for which a topic is resolved. */
+    public enum Use {
+        /** Reading messages. */
+        READ(Action.SUBSCRIBE),
+        /**
+         * Acknowledging delivered messages and working with offsets, which is allowed even while the topic is not
+         * readable.
+         */
+        SETTLE(Action.SUBSCRIBE),
+        /** Publishing messages. */
+        WRITE(Action.PUBLISH);
+
+        private final Action action;
+
+        Use(Action action) {
+            this.action = action;
+        }
+    }
+
+    /** Returns the topic, or throws if it does not exist. */
+    public TopicView get(Caller caller, Use use, String name) {
+        return find(caller, use, name).orElseThrow(() -> missing(name));
+    }
+
+    /** Returns the topic, or empty if the name is valid but the topic does not exist yet. */
+    public Optional<TopicView> find(Caller caller, Use use, String name) {
+        Optional<TopicView> topic = topics.topic(name);
+        if (topic.isEmpty()) {
+            // The name of an existing topic needs no validation.
+            ResourceNames.topicProblem(name).ifPresent(problem -> {
+                throw new BrokerError(ErrorCode.ILLEGAL_TOPIC, problem);
+            });
+        }
+        access.require(caller, use.action, Resource.TOPIC, name);
+        // Checked after the permission, because this error reveals that the topic exists.
+        topic.ifPresent(found -> requireOpen(found, use));
+        return topic;
+    }
+
+    /**
+     * Checks the permissions of a consumer again after a long poll, and returns the error if one was revoked meanwhile.
+     */
+    public Optional<BrokerError> revokedPermission(Caller caller, String topic, String group) {
+        try {
+            access.require(caller, Action.SUBSCRIBE, Resource.TOPIC, topic);
+            access.require(caller, Action.SUBSCRIBE, Resource.GROUP, group);
+            return Optional.empty();
+        } catch (BrokerError refusal) {
+            return Optional.of(refusal);
+        }
+    }
+
+    /**
+     * Requires the permission to recall the topic's delayed messages or end its transactions. Checks nothing if the
+     * topic was permanently deleted.
+     */
+    public void requirePublish(Caller caller, int topicId) {
+        topics.stored(topicId).ifPresent(topic -> access.require(caller, Action.PUBLISH, Resource.TOPIC, topic.name()));
+    }
+
+    /**
+     * Validates a consumer group's name and the caller's permission. The first use creates the group, so a new group
+     * must fit the caller's quota.
+     */
+    public String group(Caller caller, String name) {
+        ResourceNames.groupProblem(name).ifPresent(problem -> {
+            throw new BrokerError(ErrorCode.ILLEGAL_CONSUMER_GROUP, problem);
+        });
+        access.require(caller, Action.SUBSCRIBE, Resource.GROUP, name);
+        reserve(caller::identity, Resource.GROUP, name).ifPresent(refusal -> {
+            throw refusal;
+        });
+        return name;
+    }
+
+    /** Delegates to {@link ResourceAuthorizer#reserve}. */
+    public Optional<BrokerError> reserve(Supplier<AuthenticationResult> identity, Resource resource, String name) {
+        return access.reserve(identity, resource, name);
+    }
+
+    /** Returns the error for a topic that does not exist. */
+    public static BrokerError missing(String name) {
+        return new BrokerError(ErrorCode.TOPIC_NOT_FOUND, RouteEncoder.topicNotFoundText(name));
+    }
+
+    private static void requireOpen(TopicView topic, Use use) {
+        boolean open = switch (use) {
+            case READ -> topic.permission().mayRead();
+            case WRITE -> topic.permission().mayWrite();
+            case SETTLE -> true;
+        };
+        if (!open) {
+            throw new BrokerError(
+                    ErrorCode.FORBIDDEN,
+                    "topic " + topic.name() + (use == Use.READ ? " gives" : " takes")
+                            + " no messages: its permission is "
+                            + topic.permission().name().toLowerCase(Locale.ROOT));
+        }
+    }
+}

@@ -1,0 +1,91 @@
+package io.argosy.broker.leader.deadletter;
+
+import io.argosy.broker.leader.deadletter.DeadLetterOperations.DeadLetterPage;
+import io.argosy.broker.leader.deadletter.DeadLetterOperations.DeadLetterRef;
+import io.argosy.broker.leader.leases.LeaseContext;
+import io.argosy.broker.log.EditableMessage;
+import io.argosy.broker.state.filter.MessageFilter;
+import io.argosy.broker.state.group.GroupQueueKey;
+import io.argosy.broker.state.group.QueueProgress;
+import io.argosy.broker.state.queue.StoredMessage;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.wire.name.DeadLetterProperties;
+import io.argosy.wire.name.ResourceNames;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+
+/** Lists the dead-letter messages that have not been redriven, one bounded page at a time. */
+public record DeadLetterLister(DeadLetterMover deadLetters, String group, MessageFilter filter) {
+
+    private static final int PAGE_SIZE = 1000;
+    private static final long BYTES_MAX = 4 << 20;
+
+    /** Reads the page that starts at the offset. Thread-safe. */
+    public void list(int queueId, long from, Consumer<DeadLetterPage> answer) {
+        deadLetters.term.executeAsLeader(
+                () -> deadLetters.leases.workers().execute(() -> readPage(queueId, from, answer)),
+                () -> answer.accept(new DeadLetterPage(false, List.of(), 0, List.of(), "")));
+    }
+
+    private void readPage(int queueId, long from, Consumer<DeadLetterPage> answer) {
+        LeaseContext leases = deadLetters.leases;
+        Optional<TopicView> topic = leases.topics().topic(ResourceNames.DEAD_LETTER_PREFIX + group);
+        if (topic.isEmpty()) {
+            answer.accept(new DeadLetterPage(true, List.of(), 0, List.of(), ""));
+            return;
+        }
+        int topicId = topic.get().topicId();
+        List<Long> ends = IntStream.range(0, topic.get().queueCount())
+                .mapToObj(queue -> leases.queueMessages().maxOffset(topicId, queue))
+                .toList();
+        if (queueId < 0 || queueId >= ends.size()) {
+            answer.accept(new DeadLetterPage(true, List.of(), from, ends, ""));
+            return;
+        }
+        QueueProgress gone = leases.applied()
+                .copyOf(new GroupQueueKey(ResourceNames.REDRIVE_PREFIX + group, topicId, queueId))
+                .orElseGet(QueueProgress::new);
+        long start = Math.max(from, gone.base());
+        CompletableFuture<?> unused = leases.scanner()
+                .scanQueue(topicId, queueId, filter, start, ends.get(queueId), PAGE_SIZE, BYTES_MAX)
+                .whenComplete((sight, failure) -> {
+                    if (sight == null) {
+                        answer.accept(
+                                new DeadLetterPage(true, List.of(), from, ends, "they cannot be read now: " + failure));
+                        return;
+                    }
+                    List<DeadLetterRef> letters = sight.matches().stream()
+                            .filter(stored -> !gone.isAcked(stored.offset()))
+                            .map(stored -> letter(queueId, stored))
+                            .toList();
+                    answer.accept(new DeadLetterPage(true, letters, sight.end(), ends, ""));
+                });
+    }
+
+    private DeadLetterRef letter(int queueId, StoredMessage stored) {
+        EditableMessage message;
+        try {
+            message = EditableMessage.parse(stored.bytes());
+        } catch (IOException e) {
+            // A redrive rejects this message later, and reports the parse error then.
+            message = EditableMessage.empty();
+        }
+        return new DeadLetterRef(
+                queueId,
+                stored.offset(),
+                RedriveJob.destination(group, message),
+                (int) number(message, DeadLetterProperties.ORIGIN_QUEUE),
+                number(message, DeadLetterProperties.ORIGIN_OFFSET),
+                message.messageGroup());
+    }
+
+    /** Returns a numeric property, or 0 if it is not a number. A producer can have set any value. */
+    private static long number(EditableMessage message, String property) {
+        String text = message.property(property, "0");
+        return text.matches("\\d{1,18}") ? Long.parseLong(text) : 0;
+    }
+}

@@ -1,0 +1,390 @@
+package io.argosy.broker.leader.deadletter;
+
+import static io.argosy.wire.name.DeadLetterProperties.ATTEMPTS;
+import static io.argosy.wire.name.DeadLetterProperties.FAILURE;
+import static io.argosy.wire.name.DeadLetterProperties.FAILURE_KIND;
+import static io.argosy.wire.name.DeadLetterProperties.ORIGIN_MESSAGE_ID;
+import static io.argosy.wire.name.DeadLetterProperties.ORIGIN_OFFSET;
+import static io.argosy.wire.name.DeadLetterProperties.ORIGIN_QUEUE;
+import static io.argosy.wire.name.DeadLetterProperties.ORIGIN_TOPIC;
+import static io.argosy.wire.name.DeadLetterProperties.REASON;
+import static io.argosy.wire.name.DeadLetterProperties.REDRIVES;
+
+import io.argosy.broker.leader.core.CommandProposer;
+import io.argosy.broker.leader.deadletter.DeadLetterOperations.RedriveGuard;
+import io.argosy.broker.leader.leases.LeaderSubscriptions;
+import io.argosy.broker.leader.leases.LeaderSubscriptions.ActiveSubscription;
+import io.argosy.broker.leader.leases.LeaseContext;
+import io.argosy.broker.leader.leases.LeaseTable;
+import io.argosy.broker.log.EditableMessage;
+import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.ConditionalEnqueue;
+import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.command.PublishBatch;
+import io.argosy.broker.state.command.PublishBatch.ClientHash;
+import io.argosy.broker.state.group.GroupQueueKey;
+import io.argosy.broker.state.group.Lease;
+import io.argosy.broker.state.queue.StoredMessage;
+import io.argosy.broker.state.release.ConditionalEnqueueApplier;
+import io.argosy.broker.state.topic.TopicCommandOutcome;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.wire.batch.BytesHash;
+import io.argosy.wire.name.DeadLetterProperties;
+import io.argosy.wire.name.ResourceNames;
+import io.argosy.wire.protocol.ConsumerFailureText;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Moves messages to their consumer group's dead-letter queue, which is an ordinary topic, and back when they are
+ * redriven. One log entry appends the copy and acknowledges the source, so a move happens exactly once, even across a
+ * leader change. A failed move of an exhausted message is retried, and the message is not delivered in the meantime.
+ * Runs on the event loop; workers load and encode the messages.
+ */
+public final class DeadLetterMover {
+
+    private static final Logger log = LoggerFactory.getLogger(DeadLetterMover.class);
+
+    /** Maximum number of concurrent moves. Each holds a message of up to 4 MiB. */
+    private static final int IN_FLIGHT_MAX = 8;
+
+    private static final String NOT_LEADING = "the leader changed";
+    private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(5);
+    private static final long LOG_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+    /** The direction of a move and its behavior on failure. */
+    public enum MoveMode {
+        /** Moves to the dead-letter queue, and retries until the move succeeds. */
+        THERE,
+        /** Moves to the dead-letter queue without retries, because retention is about to delete the message. */
+        THERE_AT_ONCE,
+        /** Moves to the dead-letter queue without retries, and reports a concurrent change to the operator. */
+        BY_OPERATOR,
+        /** Redrives a dead-letter message to its origin topic, without retries. */
+        BACK,
+        /** As {@link #BACK}, but only the consumer group that owns the dead-letter queue receives the message. */
+        BACK_TO_GROUP;
+
+        boolean isRedrive() {
+            return this == BACK || this == BACK_TO_GROUP;
+        }
+
+        /** Returns whether the move fails when another request has finished the message first. */
+        boolean isManual() {
+            return this == BY_OPERATOR || isRedrive();
+        }
+    }
+
+    /**
+     * The reason that {@link MoveRequest#onDone} gets if an operator's move loses to another request, or the message is
+     * gone.
+     */
+    static final String CONFLICT = "another request changed this message concurrently";
+
+    /**
+     * A request to move one message.
+     *
+     * @param guard checks the target topic of a redrive
+     * @param onDone receives the reason for a failure, or an empty string if the message was moved
+     */
+    public record MoveRequest(
+            ActiveSubscription active,
+            GroupQueueKey queue,
+            long offset,
+            Lease lease,
+            String reason,
+            MoveMode mode,
+            RedriveGuard guard,
+            Consumer<String> onDone) {
+
+        /** Creates a move to the dead-letter queue. */
+        public MoveRequest(
+                ActiveSubscription active,
+                GroupQueueKey queue,
+                long offset,
+                Lease lease,
+                String reason,
+                MoveMode mode,
+                Consumer<String> onDone) {
+            this(active, queue, offset, lease, reason, mode, RedriveGuard.NONE, onDone);
+        }
+    }
+
+    final LeaseContext leases;
+    final LeaderSubscriptions term;
+    private final Duration retention;
+    private final Deque<MoveRequest> waiting = new ArrayDeque<>();
+    private int inFlight;
+    private long loggedNanos;
+
+    public DeadLetterMover(LeaseContext leases, LeaderSubscriptions term, Duration retention) {
+        this.leases = leases;
+        this.term = term;
+        this.retention = retention;
+        this.loggedNanos = leases.loop().nanoTime() - LOG_NANOS;
+    }
+
+    public void add(MoveRequest dead) {
+        waiting.addLast(dead);
+        leases.loop().execute(this::begin);
+    }
+
+    private void begin() {
+        while (inFlight < IN_FLIGHT_MAX && !waiting.isEmpty()) {
+            MoveRequest next = waiting.removeFirst();
+            if (next.active.closed()) {
+                next.onDone.accept(NOT_LEADING);
+                continue; // The leader of the next term finds the message again.
+            }
+            inFlight++;
+            // The move's entry refers to the lease, so the lease must be committed first.
+            leases.proposer().onCommit(outcome -> {
+                if (outcome.isDone()) {
+                    leases.workers().execute(() -> move(next));
+                } else {
+                    finish(next, outcome.isBusy() ? "the log accepts no entries now" : "the leader changed");
+                }
+            });
+        }
+    }
+
+    /** @param problem the reason why the message was not moved; empty on success */
+    private void finish(MoveRequest dead, String problem) {
+        inFlight--;
+        if (dead.mode != MoveMode.THERE || problem.isEmpty() || dead.active.closed()) {
+            dead.onDone.accept(problem);
+        } else {
+            long nowNanos = leases.loop().nanoTime();
+            if (nowNanos - loggedNanos >= LOG_NANOS) {
+                loggedNanos = nowNanos;
+                log.warn(
+                        "cannot move a message to the dead-letter queue, retrying group={} topicId={} queueId={}"
+                                + " offset={} reason={}",
+                        dead.queue.group(),
+                        dead.queue.topicId(),
+                        dead.queue.queueId(),
+                        dead.offset,
+                        problem);
+            }
+            leases.loop().at(nowNanos + RETRY_NANOS, () -> add(dead));
+        }
+        begin();
+    }
+
+    private void finishOnLoop(MoveRequest dead, String problem) {
+        leases.loop().execute(() -> finish(dead, problem));
+    }
+
+    // ---- on workers ----
+
+    private void move(MoveRequest dead) {
+        if (dead.mode.isRedrive()) {
+            load(dead, Optional.empty());
+            return;
+        }
+        String name = ResourceNames.DEAD_LETTER_PREFIX + dead.queue.group();
+        Optional<TopicView> letters = leases.topics().topic(name);
+        if (letters.isEmpty()) {
+            createAndMove(dead, name);
+        } else {
+            load(dead, letters);
+        }
+    }
+
+    private void createAndMove(MoveRequest dead, String name) {
+        CreateTopic creation = new CreateTopic(leases.clock().millis(), name, 1, retention);
+        propose(dead, creation, TopicCommandOutcome.class, outcome -> {
+            if (leases.topics().topic(name).isPresent()) {
+                leases.workers().execute(() -> move(dead));
+            } else {
+                finishOnLoop(
+                        dead,
+                        "topic " + name
+                                + " cannot be created: the broker group has reached its maximum number of queues");
+            }
+        });
+    }
+
+    /** @param letters the dead-letter topic; empty for a redrive, where the message names its target */
+    private void load(MoveRequest dead, Optional<TopicView> letters) {
+        CompletableFuture<?> unused = leases.queueMessages()
+                .read(dead.queue.topicId(), dead.queue.queueId(), dead.offset, 1, 1)
+                .whenCompleteAsync((messages, failure) -> loaded(dead, letters, messages, failure), leases.workers());
+    }
+
+    private void loaded(
+            MoveRequest dead,
+            Optional<TopicView> letters,
+            @Nullable List<StoredMessage> messages,
+            @Nullable Throwable failure) {
+        if (messages == null) {
+            finishOnLoop(dead, String.valueOf(failure));
+            return;
+        }
+        if (messages.isEmpty() || messages.get(0).offset() != dead.offset) {
+            leases.loop().execute(() -> deleted(dead));
+            return;
+        }
+        if (!dead.mode.isRedrive() && !messages.get(0).isFor(dead.queue.group())) {
+            leases.loop().execute(() -> skip(dead));
+            return;
+        }
+        ConditionalEnqueue release;
+        try {
+            EditableMessage message = EditableMessage.parse(messages.get(0).bytes());
+            Optional<TopicView> topic = letters.or(() -> leases.topics().topic(destination(dead, message)));
+            if (topic.isEmpty() && destination(dead, message).equals(ResourceNames.RETRY_PREFIX + owner(dead))) {
+                // An orderly consumer dead-letters its messages without ever creating the retry topic.
+                createAndMove(dead, destination(dead, message));
+                return;
+            }
+            if (topic.isEmpty()) {
+                String name = message.property(ORIGIN_TOPIC, "?");
+                finishOnLoop(
+                        dead,
+                        "topic " + name
+                                + ", the origin of a dead-letter message, no longer exists: exclude its messages with --where \""
+                                + ORIGIN_TOPIC + " <> '" + name + "'\"");
+                return;
+            }
+            Optional<String> refusal =
+                    dead.mode.isRedrive() ? dead.guard.problem(topic.get().name()) : Optional.empty();
+            if (refusal.isPresent()) {
+                finishOnLoop(dead, refusal.get());
+                return;
+            }
+            release = dead.mode.isRedrive() ? toOrigin(dead, topic.get(), message) : toDlq(dead, topic.get(), message);
+        } catch (IOException e) {
+            finishOnLoop(dead, "it cannot be read: " + e.getMessage());
+            return;
+        }
+        propose(
+                dead,
+                release,
+                ConditionalEnqueueApplier.Outcome.class,
+                outcome -> leases.loop().execute(() -> moved(dead, outcome)));
+    }
+
+    /**
+     * Skips a message that was redriven to another group. It has a lease if a leader failed between leasing and
+     * skipping it.
+     */
+    private void skip(MoveRequest dead) {
+        update(dead, held -> held.skip(dead.queue.queueId(), dead.offset));
+        finish(
+                dead,
+                dead.mode.isManual() ? "the message was redriven to another consumer group; this group skips it" : "");
+    }
+
+    /** Ends the move of a message that retention has deleted. */
+    private void deleted(MoveRequest dead) {
+        int queueId = dead.queue.queueId();
+        update(dead, held -> held.dropBelow(queueId, leases.queueMessages().minOffset(dead.queue.topicId(), queueId)));
+        finish(dead, dead.mode.isManual() ? CONFLICT : "");
+    }
+
+    /** Changes the leases of the message's subscription, unless it is closed. */
+    private static void update(MoveRequest dead, Consumer<LeaseTable> change) {
+        if (!dead.active.closed()) {
+            change.accept(dead.active.subscription.held);
+            dead.active.wake();
+        }
+    }
+
+    private void moved(MoveRequest dead, ConditionalEnqueueApplier.Outcome outcome) {
+        if (outcome == ConditionalEnqueueApplier.Outcome.NO_SUCH_QUEUE) {
+            finish(dead, "their topic was deleted meanwhile");
+            return;
+        }
+        if (outcome == ConditionalEnqueueApplier.Outcome.DONE) {
+            update(dead, held -> held.moved(dead.queue.queueId(), dead.offset));
+        } else {
+            update(dead, held -> held.moved(dead.queue.queueId(), dead.offset, dead.lease.nonce()));
+        }
+        finish(dead, dead.mode.isManual() && outcome != ConditionalEnqueueApplier.Outcome.DONE ? CONFLICT : "");
+    }
+
+    /** @param applied receives the command's result, on the applier thread */
+    private <R> void propose(MoveRequest dead, Command command, Class<R> type, Consumer<R> applied) {
+        leases.proposals().propose(command, type, outcome -> {
+            if (outcome instanceof CommandProposer.Outcome.Done<R> done) {
+                applied.accept(done.result());
+            } else {
+                finishOnLoop(dead, outcome.toString());
+            }
+        });
+    }
+
+    /** Returns the consumer group whose dead-letter message is redriven. */
+    private static String owner(MoveRequest dead) {
+        return dead.queue.group().substring(ResourceNames.REDRIVE_PREFIX.length());
+    }
+
+    private static String destination(MoveRequest dead, EditableMessage letter) {
+        return RedriveJob.destination(owner(dead), letter);
+    }
+
+    /** Restores the original message and counts the redrive. A count that is not a number is treated as 0. */
+    private ConditionalEnqueue toOrigin(MoveRequest dead, TopicView origin, EditableMessage letter) {
+        // Consumers read only queue 0 of a retry topic.
+        int queueId = ResourceNames.isRetryTopic(origin.name()) ? 0 : number(letter, ORIGIN_QUEUE);
+        letter.putProperty(REDRIVES, Integer.toString(number(letter, REDRIVES) + 1));
+        DeadLetterProperties.REMOVED_ON_REDRIVE.forEach(letter::removeProperty);
+        letter.markRedriven(origin.name());
+        return release(dead, origin, Math.min(queueId, origin.queueCount() - 1), letter);
+    }
+
+    private static int number(EditableMessage letter, String property) {
+        String text = letter.property(property, "0");
+        return text.matches("\\d{1,9}") ? Integer.parseInt(text) : 0;
+    }
+
+    private ConditionalEnqueue toDlq(MoveRequest dead, TopicView letters, EditableMessage letter) {
+        // The topic name in the message is the producer's, which may differ from the full name.
+        String topic =
+                leases.topics().topic(dead.queue.topicId()).map(TopicView::name).orElseGet(letter::topic);
+        letter.putProperty(REASON, dead.reason)
+                .putProperty(ATTEMPTS, Integer.toString(dead.lease.attempt()))
+                .putProperty(ORIGIN_TOPIC, topic)
+                .putProperty(ORIGIN_MESSAGE_ID, letter.id())
+                .putProperty(ORIGIN_QUEUE, Integer.toString(dead.queue.queueId()))
+                .putProperty(ORIGIN_OFFSET, Long.toString(dead.offset))
+                .removeProperty(DeadLetterProperties.RETRY_TOPIC);
+        String failure = dead.lease.failure();
+        if (failure.isEmpty()) {
+            // The message may carry these properties from an earlier move to a dead-letter queue.
+            letter.removeProperty(FAILURE).removeProperty(FAILURE_KIND);
+        } else {
+            letter.putProperty(FAILURE, failure).putProperty(FAILURE_KIND, ConsumerFailureText.kind(failure));
+        }
+        letter.markDeadLettered(letters.name(), topic);
+        return release(dead, letters, 0, letter);
+    }
+
+    private ConditionalEnqueue release(MoveRequest dead, TopicView to, int queueId, EditableMessage message) {
+        ByteBuffer bytes = message.serialize();
+        String tag = message.tag();
+        long nowMillis = leases.clock().millis();
+        PublishBatch batch = new PublishBatch.Builder(
+                        to.topicId(), queueId, nowMillis, ClientHash.NONE, 1, bytes.remaining())
+                .add(bytes, 0, bytes.remaining(), tag.isEmpty() ? 0 : BytesHash.ofTag(tag))
+                .build();
+        ConditionalEnqueue.LeasedMessage source = new ConditionalEnqueue.LeasedMessage(
+                dead.queue.group(), dead.queue.topicId(), dead.queue.queueId(), dead.offset, dead.lease.nonce());
+        if (dead.mode == MoveMode.BACK_TO_GROUP) {
+            return new ConditionalEnqueue(nowMillis, new ConditionalEnqueue.RedriveToGroup(owner(dead), source), batch);
+        }
+        return new ConditionalEnqueue(nowMillis, source, batch);
+    }
+}

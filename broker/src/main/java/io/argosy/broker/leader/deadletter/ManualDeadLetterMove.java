@@ -1,0 +1,177 @@
+package io.argosy.broker.leader.deadletter;
+
+import io.argosy.broker.leader.deadletter.DeadLetterMover.MoveMode;
+import io.argosy.broker.leader.deadletter.DeadLetterOperations.MoveResult;
+import io.argosy.broker.leader.deadletter.DeadLetterOperations.MoveStatus;
+import io.argosy.broker.leader.leases.LeaderSubscriptions;
+import io.argosy.broker.leader.leases.LeaderSubscriptions.ActiveSubscription;
+import io.argosy.broker.leader.leases.LeaseContext;
+import io.argosy.broker.log.EditableMessage;
+import io.argosy.broker.state.group.GroupQueueKey;
+import io.argosy.broker.state.group.Lease;
+import io.argosy.broker.state.queue.StoredMessage;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.server.session.ClientKey;
+import io.argosy.wire.name.ResourceNames;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Moves one message to its consumer group's dead-letter queue at an operator's request, even while it is in flight. */
+public final class ManualDeadLetterMove {
+
+    private static final String REASON = "moved by an operator";
+    private static final long RESERVED_MILLIS = 60_000;
+
+    /** Maximum number of tries. A try fails if the consumer changes the lease concurrently. */
+    private static final int TRIES = 3;
+
+    private final LeaseContext leases;
+    private final DeadLetterMover deadLetters;
+    private final TopicView topic;
+    private final GroupQueueKey queue;
+    private final long offset;
+    private final Consumer<MoveResult> answer;
+
+    private EditableMessage message = EditableMessage.empty();
+    private int groupHash;
+    private OptionalLong held = OptionalLong.empty();
+    private String heldBy = "";
+    private int tries;
+
+    private ManualDeadLetterMove(
+            DeadLetterMover deadLetters,
+            TopicView topic,
+            GroupQueueKey queue,
+            long offset,
+            Consumer<MoveResult> answer) {
+        this.deadLetters = deadLetters;
+        this.leases = deadLetters.leases;
+        this.topic = topic;
+        this.queue = queue;
+        this.offset = offset;
+        this.answer = answer;
+    }
+
+    /** Starts the move. Thread-safe. */
+    public static void begin(
+            DeadLetterMover deadLetters,
+            String group,
+            String topicName,
+            int queueId,
+            long offset,
+            Consumer<MoveResult> answer) {
+        Optional<TopicView> topic = deadLetters.leases.topics().topic(topicName);
+        if (topic.isEmpty() || queueId < 0 || queueId >= topic.get().queueCount()) {
+            String problem = topic.map(known ->
+                            "topic " + topicName + " has no queue " + queueId + ", it has " + known.queueCount())
+                    .orElse("there is no topic " + topicName);
+            answer.accept(MoveResult.failure(MoveStatus.NOT_FOUND, problem));
+            return;
+        }
+        if (topicName.startsWith(ResourceNames.DEAD_LETTER_PREFIX)) {
+            answer.accept(MoveResult.failure(
+                    MoveStatus.REFUSED, "messages in " + topicName + " are already dead-letter messages"));
+            return;
+        }
+        GroupQueueKey queue = new GroupQueueKey(group, topic.get().topicId(), queueId);
+        ManualDeadLetterMove burying = new ManualDeadLetterMove(deadLetters, topic.get(), queue, offset, answer);
+        deadLetters.term.executeAsLeader(burying::checkGroup, burying::notLeader);
+    }
+
+    private void fail(MoveStatus outcome, String problem) {
+        answer.accept(MoveResult.failure(outcome, problem));
+    }
+
+    private void notLeader() {
+        fail(MoveStatus.NOT_LEADING, "");
+    }
+
+    private void checkGroup() {
+        boolean reads = deadLetters.term.isLoaded(new LeaderSubscriptions.GroupTopicKey(queue.group(), queue.topicId()))
+                || !leases.applied().copyOf(queue.group(), queue.topicId()).isEmpty();
+        if (reads) {
+            leases.workers().execute(this::read);
+        } else {
+            fail(MoveStatus.NOT_FOUND, "consumer group " + queue.group() + " never read topic " + topic.name());
+        }
+    }
+
+    private void read() {
+        CompletableFuture<?> unused = leases.queueMessages()
+                .read(queue.topicId(), queue.queueId(), offset, 1, 1)
+                .whenCompleteAsync(this::found, leases.workers());
+    }
+
+    private void found(@Nullable List<StoredMessage> messages, @Nullable Throwable failure) {
+        if (messages == null) {
+            fail(MoveStatus.REFUSED, "the message cannot be read now: " + failure);
+            return;
+        }
+        if (messages.isEmpty() || messages.get(0).offset() != offset) {
+            fail(
+                    MoveStatus.NOT_FOUND,
+                    "queue " + queue.queueId() + " of topic " + topic.name() + " has no message at offset " + offset
+                            + ": its offsets range from "
+                            + leases.queueMessages().minOffset(queue.topicId(), queue.queueId()) + " to "
+                            + (leases.queueMessages().maxOffset(queue.topicId(), queue.queueId()) - 1));
+            return;
+        }
+        try {
+            message = EditableMessage.parse(messages.get(0).bytes());
+        } catch (IOException e) {
+            fail(MoveStatus.REFUSED, "the message cannot be read: " + e.getMessage());
+            return;
+        }
+        if (topic.isFifo()) {
+            leases.queueMessages().groups(queue.topicId(), queue.queueId(), offset, 1, (at, hash) -> groupHash = hash);
+        }
+        deadLetters.term.executeAsLeader(
+                () -> deadLetters.term.enter(queue.group(), topic, this::move, this::notLeader), this::notLeader);
+    }
+
+    private void move(ActiveSubscription room) {
+        long now = leases.clock().millis();
+        room.subscription.held.expire(now);
+        held = groupHash == 0
+                ? OptionalLong.empty()
+                : room.subscription.held.otherBlocker(queue.queueId(), offset, groupHash);
+        heldBy = held.isEmpty()
+                ? ""
+                : room.subscription
+                        .held
+                        .progress(queue.queueId())
+                        .flatMap(progress -> progress.lease(held.getAsLong()))
+                        .map(lease -> ClientKey.clientId(lease.clientId()))
+                        .orElse("");
+        Optional<Lease> lease = room.subscription.held.forceReserve(
+                queue.queueId(), offset, now + RESERVED_MILLIS, deadLetters.term.nextNonce());
+        if (lease.isEmpty()) {
+            fail(MoveStatus.REFUSED, "consumer group " + queue.group() + " has already finished with this message");
+            return;
+        }
+        tries++;
+        Consumer<String> done =
+                problem -> onMoved(room, ClientKey.clientId(lease.get().clientId()), problem);
+        deadLetters.add(
+                new DeadLetterMover.MoveRequest(room, queue, offset, lease.get(), REASON, MoveMode.BY_OPERATOR, done));
+        room.wake();
+    }
+
+    private void onMoved(ActiveSubscription room, String clientId, String problem) {
+        if (room.closed()) {
+            notLeader();
+        } else if (problem.equals(DeadLetterMover.CONFLICT) && tries < TRIES) {
+            move(room);
+        } else if (!problem.isEmpty()) {
+            fail(MoveStatus.REFUSED, "the message was not moved: " + problem);
+        } else {
+            String messageGroup = topic.isFifo() ? message.messageGroup() : "";
+            answer.accept(new MoveResult(MoveStatus.DONE, "", message.id(), messageGroup, clientId, held, heldBy));
+        }
+    }
+}

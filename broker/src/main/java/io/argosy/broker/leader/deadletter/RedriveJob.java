@@ -1,0 +1,193 @@
+package io.argosy.broker.leader.deadletter;
+
+import io.argosy.broker.leader.deadletter.DeadLetterOperations.DeadLetterPage;
+import io.argosy.broker.leader.deadletter.DeadLetterOperations.DeadLetterRef;
+import io.argosy.broker.leader.deadletter.DeadLetterOperations.RedriveOptions;
+import io.argosy.broker.leader.deadletter.DeadLetterOperations.RedriveResult;
+import io.argosy.broker.leader.leases.LeaderSubscriptions;
+import io.argosy.broker.leader.leases.LeaderSubscriptions.ActiveSubscription;
+import io.argosy.broker.leader.leases.LeaseContext;
+import io.argosy.broker.log.EditableMessage;
+import io.argosy.broker.state.filter.MessageFilter;
+import io.argosy.broker.state.group.GroupQueueKey;
+import io.argosy.broker.state.group.Lease;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.wire.name.DeadLetterProperties;
+import io.argosy.wire.name.ResourceNames;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/**
+ * Redrives dead-letter messages to their origin topics. An internal consumer group records which are done: one log
+ * entry appends the message to its origin and acknowledges it in the dead-letter queue, so each is moved exactly once,
+ * even if the redrive is interrupted. Runs on the event loop.
+ *
+ * <p>Messages of one message group are moved sequentially. If one fails, the rest of its message group stays in the
+ * dead-letter queue.
+ */
+public final class RedriveJob {
+
+    private static final long LEASE_MILLIS = 60_000;
+
+    private static final Comparator<DeadLetterRef> BY_ORIGIN = Comparator.comparing(DeadLetterRef::originTopic)
+            .thenComparing(DeadLetterRef::originQueue)
+            .thenComparing(DeadLetterRef::originOffset);
+
+    private final DeadLetterMover deadLetters;
+    private final LeaderSubscriptions term;
+
+    /** The consumer group that owns the dead-letter queue. */
+    private final String owner;
+
+    private final RedriveOptions options;
+    private final Consumer<RedriveResult> answer;
+    private int remaining;
+    private int moved;
+    private String problem = "";
+
+    public RedriveJob(
+            DeadLetterMover deadLetters, String owner, RedriveOptions options, Consumer<RedriveResult> answer) {
+        this.deadLetters = deadLetters;
+        this.term = deadLetters.term;
+        this.owner = owner;
+        this.options = options;
+        this.answer = answer;
+    }
+
+    /** Redrives the listed messages. Can be called on any thread. */
+    public void start(List<DeadLetterRef> letters) {
+        Optional<TopicView> topic = deadLetters.leases.topics().topic(ResourceNames.DEAD_LETTER_PREFIX + owner);
+        if (topic.isEmpty() || letters.isEmpty()) {
+            answer.accept(new RedriveResult(true, 0, ""));
+        } else {
+            term.executeAsLeader(() -> enter(topic.get(), letters), this::notLeader);
+        }
+    }
+
+    /** Finds up to {@code max} messages that match the filter, and redrives them. Can be called on any thread. */
+    public void start(MessageFilter filter, int max) {
+        find(new DeadLetterLister(deadLetters, owner, filter), max, new ArrayList<>(), 0, 0);
+    }
+
+    private void find(DeadLetterLister list, int max, List<DeadLetterRef> found, int queueId, long from) {
+        list.list(queueId, from, page -> {
+            found.addAll(page.letters());
+            boolean atItsEnd = isAtItsEnd(page, queueId);
+            if (!page.leading()) {
+                notLeader();
+            } else if (!page.problem().isEmpty()) {
+                answer.accept(new RedriveResult(true, 0, page.problem()));
+            } else if (found.size() >= max
+                    || (atItsEnd && queueId + 1 >= page.ends().size())) {
+                found.sort(BY_ORIGIN);
+                start(List.copyOf(found.subList(0, Math.min(max, found.size()))));
+            } else {
+                find(list, max, found, atItsEnd ? queueId + 1 : queueId, atItsEnd ? 0 : page.next());
+            }
+        });
+    }
+
+    /**
+     * Returns the topic that a redrive writes to, or an empty string if this is not a dead-letter message. It is the
+     * topic that the broker read the message from, never one that a client has named.
+     *
+     * @param group the consumer group that owns the dead-letter queue
+     */
+    static String destination(String group, EditableMessage letter) {
+        String retries = ResourceNames.RETRY_PREFIX + group;
+        return retries.equals(letter.property(DeadLetterProperties.RETRY_TOPIC, ""))
+                ? retries
+                : letter.property(DeadLetterProperties.ORIGIN_TOPIC, "");
+    }
+
+    private static boolean isAtItsEnd(DeadLetterPage page, int queueId) {
+        return queueId >= page.ends().size() || page.next() >= page.ends().get(queueId);
+    }
+
+    private void enter(TopicView topic, List<DeadLetterRef> letters) {
+        String group = ResourceNames.REDRIVE_PREFIX + owner;
+        term.ensureGroup(group);
+        term.enter(group, topic, room -> entered(room, topic, letters), this::notLeader);
+    }
+
+    private void notLeader() {
+        answer.accept(new RedriveResult(false, 0, ""));
+    }
+
+    private void entered(ActiveSubscription room, TopicView topic, List<DeadLetterRef> letters) {
+        remaining = letters.size();
+        room.subscription.held.expire(deadLetters.leases.clock().millis());
+        Map<String, Deque<DeadLetterRef>> byGroup = new HashMap<>();
+        Collection<Deque<DeadLetterRef>> lanes = new ArrayList<>();
+        for (DeadLetterRef letter : letters) {
+            Deque<DeadLetterRef> lane = letter.messageGroup().isEmpty()
+                    ? new ArrayDeque<>()
+                    : byGroup.computeIfAbsent(letter.messageGroup(), first -> new ArrayDeque<>());
+            if (lane.isEmpty()) {
+                lanes.add(lane);
+            }
+            lane.addLast(letter);
+        }
+        lanes.forEach(lane -> next(room, topic, lane));
+        room.wake();
+    }
+
+    /** Moves the next message of a message group that has not been redriven yet. */
+    private void next(ActiveSubscription room, TopicView topic, Deque<DeadLetterRef> lane) {
+        while (!lane.isEmpty()) {
+            DeadLetterRef letter = lane.removeFirst();
+            Optional<Lease> lease = lease(room, topic, letter);
+            if (lease.isPresent()) {
+                deadLetters.add(new DeadLetterMover.MoveRequest(
+                        room,
+                        new GroupQueueKey(room.key.group(), topic.topicId(), letter.queueId()),
+                        letter.offset(),
+                        lease.get(),
+                        "",
+                        options.onlyThisGroup()
+                                ? DeadLetterMover.MoveMode.BACK_TO_GROUP
+                                : DeadLetterMover.MoveMode.BACK,
+                        options.guard(),
+                        failure -> onMoveDone(room, topic, lane, failure)));
+                return;
+            }
+            remaining--;
+        }
+        if (remaining == 0) {
+            answer.accept(new RedriveResult(!room.closed(), moved, problem));
+        }
+    }
+
+    private Optional<Lease> lease(ActiveSubscription room, TopicView topic, DeadLetterRef letter) {
+        LeaseContext leases = deadLetters.leases;
+        boolean exists = !room.closed()
+                && letter.queueId() >= 0
+                && letter.queueId() < topic.queueCount()
+                && letter.offset() >= 0
+                && letter.offset() < leases.queueMessages().maxOffset(topic.topicId(), letter.queueId());
+        long untilMillis = leases.clock().millis() + LEASE_MILLIS;
+        return exists
+                ? room.subscription.held.forceReserve(letter.queueId(), letter.offset(), untilMillis, term.nextNonce())
+                : Optional.empty();
+    }
+
+    private void onMoveDone(ActiveSubscription room, TopicView topic, Deque<DeadLetterRef> lane, String failure) {
+        remaining--;
+        if (failure.isEmpty()) {
+            moved++;
+        } else if (!failure.equals(DeadLetterMover.CONFLICT)) {
+            problem = failure;
+            remaining -= lane.size();
+            lane.clear();
+        }
+        next(room, topic, lane);
+    }
+}

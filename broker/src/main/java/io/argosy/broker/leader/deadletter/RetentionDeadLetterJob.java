@@ -1,0 +1,241 @@
+package io.argosy.broker.leader.deadletter;
+
+import io.argosy.broker.leader.deadletter.DeadLetterMover.MoveMode;
+import io.argosy.broker.leader.deadletter.DeadLetterMover.MoveRequest;
+import io.argosy.broker.leader.leases.EventLoop;
+import io.argosy.broker.leader.leases.LeaderSubscriptions;
+import io.argosy.broker.leader.leases.LeaderSubscriptions.ActiveSubscription;
+import io.argosy.broker.leader.leases.LeaseContext;
+import io.argosy.broker.state.group.GroupQueueKey;
+import io.argosy.broker.state.group.Lease;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.wire.name.ResourceNames;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Dead-letters the messages that retention is about to delete, if a consumer group has received but not acknowledged
+ * them. It processes one subscription at a time. A message that is not moved in time is deleted. Runs on the event
+ * loop.
+ *
+ * <p>Groups without consumers lose the most messages, so their state is loaded for this purpose and dropped afterwards.
+ * A pause stops delivery but not retention, so paused groups are included.
+ */
+public final class RetentionDeadLetterJob {
+
+    private static final Logger log = LoggerFactory.getLogger(RetentionDeadLetterJob.class);
+
+    static final String REASON = "expired";
+
+    /** Maximum number of moves before one trim of the log. */
+    static final int MOVES_MAX = 10_000;
+
+    /** Maximum delay of the trim. The log is at least 75 % full and keeps growing in the meantime. */
+    static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+    /** Maximum number of messages in one batch of moves. Their leases are replicated in one entry. */
+    private static final int BATCH_MAX = 64;
+
+    /** Maximum number of failed moves per subscription. If the dead-letter topic cannot be created, all moves fail. */
+    private static final int FAILURES_MAX = 10;
+
+    /**
+     * The number of scans. The second finds messages that were delivered, or whose lease was extended, during the
+     * first.
+     */
+    private static final int SCANS = 2;
+
+    private static final long RESERVED_MILLIS = 60_000;
+
+    private record QueueOffset(int queueId, long offset) {}
+
+    private final LeaseContext leases;
+    private final DeadLetterMover deadLetters;
+    private final BooleanSupplier full;
+    private final Runnable then;
+    private final Deque<Map.Entry<LeaderSubscriptions.GroupTopicKey, Map<Integer, Long>>> groups = new ArrayDeque<>();
+    private EventLoop.Timer timeout = () -> {};
+    private boolean finished;
+    private int begun;
+
+    private RetentionDeadLetterJob(
+            DeadLetterMover deadLetters, Map<GroupQueueKey, Long> deleted, BooleanSupplier full, Runnable then) {
+        this.deadLetters = deadLetters;
+        this.leases = deadLetters.leases;
+        this.full = full;
+        this.then = then;
+        Map<LeaderSubscriptions.GroupTopicKey, Map<Integer, Long>> byGroup = new HashMap<>();
+        deleted.forEach((queue, stays) -> byGroup.computeIfAbsent(
+                        new LeaderSubscriptions.GroupTopicKey(queue.group(), queue.topicId()), key -> new HashMap<>())
+                .put(queue.queueId(), stays));
+        groups.addAll(byGroup.entrySet());
+    }
+
+    /** Starts the moves. Thread-safe. */
+    public static void begin(
+            DeadLetterMover deadLetters, Map<GroupQueueKey, Long> deleted, BooleanSupplier full, Runnable then) {
+        deadLetters.leases.loop().execute(new RetentionDeadLetterJob(deadLetters, deleted, full, then)::start);
+    }
+
+    private void start() {
+        timeout = leases.loop().at(leases.loop().nanoTime() + TIMEOUT_NANOS, this::outOfTime);
+        next();
+    }
+
+    private void outOfTime() {
+        log.warn("log trimming no longer waits for messages to move to the dead-letter queue begun={}", begun);
+        end();
+    }
+
+    private void end() {
+        if (!finished) {
+            finished = true;
+            timeout.cancel();
+            then.run();
+        }
+    }
+
+    private boolean mayContinue() {
+        return !finished && begun < MOVES_MAX && !full.getAsBoolean();
+    }
+
+    private void next() {
+        deadLetters.term.whenLeading(this::nextGroup, this::end);
+    }
+
+    private void nextGroup() {
+        if (groups.isEmpty() || !mayContinue()) {
+            end();
+            return;
+        }
+        Map.Entry<LeaderSubscriptions.GroupTopicKey, Map<Integer, Long>> group = groups.removeFirst();
+        LeaderSubscriptions.GroupTopicKey key = group.getKey();
+        Runnable whenOver = () -> leases.loop().execute(this::next);
+        // A dead-letter message that has reached the end of its retention is deleted.
+        Optional<TopicView> topic = leases.topics()
+                .topic(key.topicId())
+                .filter(known -> !known.name().startsWith(ResourceNames.DEAD_LETTER_PREFIX));
+        if (topic.isEmpty()) {
+            whenOver.run();
+            return;
+        }
+        boolean known = deadLetters.term.isLoaded(key);
+        deadLetters.term.enter(
+                key.group(),
+                topic.get(),
+                room -> new SubscriptionMoves(room, topic.get(), group.getValue(), known, whenOver).moveBatch(),
+                whenOver);
+    }
+
+    /** The moves of one consumer group in one topic. */
+    private final class SubscriptionMoves {
+
+        private final ActiveSubscription active;
+        private final TopicView topic;
+        private final boolean known;
+        private final Map<Integer, Long> deleted;
+        private final Runnable whenOver;
+        private final Deque<QueueOffset> left = new ArrayDeque<>();
+        private int scans;
+        private int inFlight;
+        private int moved;
+        private int failed;
+        private String problem = "";
+
+        /** @param known whether the subscription was already open */
+        SubscriptionMoves(
+                ActiveSubscription active,
+                TopicView topic,
+                Map<Integer, Long> deleted,
+                boolean known,
+                Runnable whenOver) {
+            this.active = active;
+            this.topic = topic;
+            this.known = known;
+            this.deleted = deleted;
+            this.whenOver = whenOver;
+        }
+
+        private void scan() {
+            scans++;
+            active.subscription.held.expire(leases.clock().millis());
+            deleted.forEach((queueId, stays) -> active.subscription
+                    .held
+                    .attempted(queueId, stays)
+                    .forEach(offset -> left.addLast(new QueueOffset(queueId, offset))));
+        }
+
+        private boolean continues() {
+            return !active.closed() && failed < FAILURES_MAX && RetentionDeadLetterJob.this.mayContinue();
+        }
+
+        void moveBatch() {
+            if (inFlight > 0) {
+                return;
+            }
+            if (left.isEmpty() && scans < SCANS && continues()) {
+                scan();
+            }
+            while (inFlight < BATCH_MAX && !left.isEmpty() && continues()) {
+                move(left.removeFirst());
+            }
+            if (inFlight == 0) {
+                end();
+            }
+        }
+
+        private void move(QueueOffset place) {
+            Optional<Lease> lease = active.subscription.held.reserve(
+                    place.queueId, place.offset, leases.clock().millis() + RESERVED_MILLIS);
+            if (lease.isPresent()) {
+                begun++;
+                inFlight++;
+                GroupQueueKey queue = new GroupQueueKey(active.key.group(), active.key.topicId(), place.queueId);
+                deadLetters.add(new MoveRequest(
+                        active, queue, place.offset, lease.get(), REASON, MoveMode.THERE_AT_ONCE, this::onMoveDone));
+            }
+        }
+
+        private void onMoveDone(String failure) {
+            inFlight--;
+            if (failure.isEmpty()) {
+                moved++;
+            } else {
+                failed++;
+                problem = failure;
+            }
+            moveBatch();
+        }
+
+        private void end() {
+            if (moved > 0) {
+                log.info(
+                        "moved old messages to the dead-letter queue before deletion group={} topic={} messages={}",
+                        active.key.group(),
+                        topic.name(),
+                        moved);
+            }
+            if (failed > 0) {
+                log.warn(
+                        "deleting old messages that could not be moved to the dead-letter queue group={} topic={}"
+                                + " reason={}",
+                        active.key.group(),
+                        topic.name(),
+                        problem);
+            }
+            boolean inUse = !active.waiters.isEmpty()
+                    || active.subscription.held.nextExpiryMillis().isPresent();
+            if (!known && !inUse && !active.closed()) {
+                deadLetters.term.reopen(active.key);
+            }
+            whenOver.run();
+        }
+    }
+}

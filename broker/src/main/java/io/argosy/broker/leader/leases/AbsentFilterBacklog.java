@@ -1,0 +1,11 @@
+package io.argosy.broker.leader.leases;
+
+import io.argosy.broker.state.command.RetainedFilter;
+
+/**
+ * A filter that still applies although no consumer uses it, with its backlog.
+ *
+ * @param messages the number of unacknowledged messages that match the filter
+ * @param more whether counting stopped early, so that there may be more messages
+ */
+public record AbsentFilterBacklog(String topic, RetainedFilter filter, long messages, boolean more) {}

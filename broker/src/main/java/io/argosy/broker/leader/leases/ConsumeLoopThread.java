@@ -1,0 +1,112 @@
+package io.argosy.broker.leader.leases;
+
+import io.argosy.wire.grpc.DaemonThreads;
+import java.util.Comparator;
+import java.util.TreeSet;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+
+/**
+ * Runs the {@link EventLoop} on a dedicated thread. Its task queue is bounded implicitly: there is one task per open
+ * request (which the listener limits), one per applied batch, and one per result of the entry in flight. A waiting
+ * request costs one timer and no CPU time.
+ */
+public final class ConsumeLoopThread implements EventLoop {
+
+    /** Maximum number of tasks per iteration, so that timers and the end-of-iteration action also run under load. */
+    private static final int TASKS_PER_TURN = 1024;
+
+    private static final long FOREVER_NANOS = TimeUnit.HOURS.toNanos(1);
+
+    private final LongSupplier nanoClock;
+    private final Consumer<Throwable> onFatal;
+    private final BlockingQueue<Runnable> tasks = new LinkedBlockingQueue<>();
+    private final TreeSet<ScheduledTask> alarms =
+            new TreeSet<>(Comparator.comparingLong(ScheduledTask::nanoTime).thenComparingLong(ScheduledTask::number));
+    private final Thread thread;
+    private Runnable turnEnd = () -> {};
+    private long alarmsGiven;
+    private volatile boolean closed;
+
+    /** @param onFatal stops the replica, because a leader without its event loop would respond to no consumer */
+    public ConsumeLoopThread(String name, LongSupplier nanoClock, Consumer<Throwable> onFatal) {
+        this.nanoClock = nanoClock;
+        this.onFatal = onFatal;
+        this.thread = DaemonThreads.named(name).newThread(this::run);
+    }
+
+    @Override
+    public void start() {
+        thread.start();
+    }
+
+    @Override
+    public void execute(Runnable task) {
+        if (!closed) {
+            tasks.add(task);
+        }
+    }
+
+    @Override
+    public Timer at(long nanoTime, Runnable task) {
+        ScheduledTask alarm = new ScheduledTask(nanoTime, alarmsGiven++, task);
+        alarms.add(alarm);
+        return () -> alarms.remove(alarm);
+    }
+
+    @Override
+    public void onTurnEnd(Runnable action) {
+        turnEnd = action;
+    }
+
+    @Override
+    public long nanoTime() {
+        return nanoClock.getAsLong();
+    }
+
+    @Override
+    public void close() {
+        closed = true;
+        tasks.add(() -> {});
+        try {
+            thread.join(TimeUnit.SECONDS.toMillis(5));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private void run() {
+        try {
+            while (!closed) {
+                turn();
+            }
+        } catch (Throwable t) {
+            onFatal.accept(t);
+        }
+    }
+
+    private void turn() throws InterruptedException {
+        Runnable task = tasks.poll(nanosToNextAlarm(), TimeUnit.NANOSECONDS);
+        for (int i = 0; task != null && i < TASKS_PER_TURN; i++) {
+            task.run();
+            task = tasks.poll();
+        }
+        if (task != null) {
+            task.run();
+        }
+        long now = nanoTime();
+        while (!alarms.isEmpty() && alarms.first().nanoTime - now <= 0) {
+            alarms.pollFirst().task.run();
+        }
+        turnEnd.run();
+    }
+
+    private long nanosToNextAlarm() {
+        return alarms.isEmpty() ? FOREVER_NANOS : Math.max(0, alarms.first().nanoTime - nanoTime());
+    }
+
+    private record ScheduledTask(long nanoTime, long number, Runnable task) {}
+}

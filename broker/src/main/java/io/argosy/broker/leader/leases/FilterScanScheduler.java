@@ -1,0 +1,198 @@
+package io.argosy.broker.leader.leases;
+
+import io.argosy.broker.leader.leases.FilterScanner.ScanResult;
+import io.argosy.broker.state.filter.MessageFilter;
+import io.argosy.broker.state.queue.StoredMessage;
+import io.argosy.broker.state.store.StoreClosedException;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.wire.name.ResourceNames;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs one subscription's {@link FilterScanner} scans on the workers, and determines which filters the group's consumers use.
+ * Runs on the event loop.
+ */
+final class FilterScanScheduler implements SubscriptionFilters.FilterEnvironment {
+
+    private static final Logger log = LoggerFactory.getLogger(FilterScanScheduler.class);
+
+    private static final int MATCHES_MAX = 1024;
+    private static final long BYTES_MAX = 4 << 20;
+    private static final long FILTER_CACHE_NANOS = TimeUnit.SECONDS.toNanos(1);
+    /**
+     * The interval at which filters are evaluated again. No event reports a change, because a client may just stop
+     * responding.
+     */
+    private static final long REEVALUATE_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+    private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private final LeaseContext context;
+    private final EventLoop loop;
+    private final AbsentFilterTracker absentFilters;
+    private final String group;
+    private final TopicView topic;
+    private Optional<LeaderSubscriptions.ActiveSubscription> room = Optional.empty();
+    /** The group's filters; empty while those of some live client are unknown. */
+    private Optional<SubscriptionFilters.ActiveFilters> activeFilters = Optional.empty();
+
+    private Set<MessageFilter> asked = Set.of();
+    private long audienceUntilNanos;
+    private boolean scheduled;
+
+    FilterScanScheduler(LeaseContext context, String group, TopicView topic) {
+        this.context = context;
+        this.loop = context.loop();
+        this.absentFilters = new AbsentFilterTracker(context, group, topic.topicId());
+        this.group = group;
+        this.topic = topic;
+        this.audienceUntilNanos = loop.nanoTime();
+    }
+
+    void attach(LeaderSubscriptions.ActiveSubscription to) {
+        room = Optional.of(to);
+    }
+
+    @Override
+    public void askedForAll() {
+        absentFilters.askedForAll();
+    }
+
+    @Override
+    public Optional<SubscriptionFilters.ActiveFilters> activeFilters(Collection<MessageFilter> askedNow) {
+        if (group.startsWith(ResourceNames.REDRIVE_PREFIX)) {
+            // Messages that one redrive's filter excludes must remain for the next redrive.
+            return Optional.empty();
+        }
+        reevaluateSoon();
+        Set<MessageFilter> newest = new HashSet<>(askedNow);
+        if (loop.nanoTime() - audienceUntilNanos >= 0 || !newest.equals(asked)) {
+            asked = newest;
+            Optional<Set<MessageFilter>> living = context.liveness().filters(group, topic.name());
+            Set<MessageFilter> present = new HashSet<>(living.orElse(Set.of()));
+            present.addAll(asked);
+            Set<MessageFilter> absent = absentFilters.update(present, living.isPresent());
+            activeFilters = living.map(known -> new SubscriptionFilters.ActiveFilters(present, absent));
+            audienceUntilNanos = loop.nanoTime() + FILTER_CACHE_NANOS;
+        }
+        return activeFilters;
+    }
+
+    /**
+     * Schedules another evaluation. It repeats only while there is a backlog, because only then is {@link #activeFilters}
+     * called.
+     */
+    private void reevaluateSoon() {
+        if (!scheduled) {
+            scheduled = true;
+            loop.at(loop.nanoTime() + REEVALUATE_NANOS, () -> {
+                scheduled = false;
+                whileOpen(opened -> {
+                    opened.subscription.reevaluate();
+                    opened.wake();
+                });
+            });
+        }
+    }
+
+    @Override
+    public void scan(int queueId, FilterMatches ahead, long limit) {
+        long from = ahead.end();
+        context.workers().execute(() -> {
+            CompletableFuture<ScanResult> sight;
+            try {
+                sight = context.scanner()
+                        .scanQueue(topic.topicId(), queueId, ahead.filter, from, limit, MATCHES_MAX, BYTES_MAX);
+            } catch (StoreClosedException e) {
+                return; // The replica is stopping, and the loop takes no more results.
+            } catch (RuntimeException e) {
+                sight = CompletableFuture.failedFuture(e);
+            }
+            CompletableFuture<ScanResult> unused = sight.whenComplete(
+                    (found, failure) -> loop.execute(() -> onScanned(queueId, ahead, limit, found, failure)));
+        });
+    }
+
+    @Override
+    public void scanGroups(int queueId, long from, long limit) {
+        context.workers().execute(() -> {
+            try {
+                FilterScanner.GroupHashes sight = context.scanner().groups(topic.topicId(), queueId, from, limit);
+                loop.execute(() -> whileOpen(opened -> {
+                    opened.subscription.groupsScanned(queueId, sight.minOffset(), sight.first(), sight.hashes());
+                    opened.wake();
+                }));
+            } catch (StoreClosedException e) {
+                log.debug("message group lookup ended by shutdown topic={}", topic.name());
+            } catch (RuntimeException e) {
+                log.warn(
+                        "message groups cannot be looked up now, trying again topic={} queueId={}",
+                        topic.name(),
+                        queueId,
+                        e);
+                loop.execute(() -> loop.at(
+                        loop.nanoTime() + RETRY_NANOS, () -> whileOpen(opened -> scanGroups(queueId, from, limit))));
+            }
+        });
+    }
+
+    private void whileOpen(Consumer<LeaderSubscriptions.ActiveSubscription> action) {
+        room.filter(opened -> !opened.closed()).ifPresent(action);
+    }
+
+    @Override
+    public void dropped(int queueId, long offset) {
+        log.warn(
+                "skipping a delivered, unacknowledged message that no longer matches the filter of any"
+                        + " consumer group={} topic={} queueId={} offset={}",
+                group,
+                topic.name(),
+                queueId,
+                offset);
+    }
+
+    @Override
+    public void keptNoLonger(int queueId, long before) {
+        log.warn(
+                "no memory to keep messages for disconnected consumers; skipping them group={} topic={}"
+                        + " queueId={} before={}",
+                group,
+                topic.name(),
+                queueId,
+                before);
+    }
+
+    private void onScanned(
+            int queueId, FilterMatches ahead, long limit, @Nullable ScanResult found, @Nullable Throwable failure) {
+        LeaderSubscriptions.ActiveSubscription opened = room.orElseThrow();
+        if (opened.closed()) {
+            return;
+        }
+        if (found == null) {
+            log.warn(
+                    "messages cannot be read for a filter now, trying again group={} topic={} queueId={} offset={}",
+                    group,
+                    topic.name(),
+                    queueId,
+                    ahead.end(),
+                    failure);
+            loop.at(loop.nanoTime() + RETRY_NANOS, () -> whileOpen(still -> scan(queueId, ahead, limit)));
+            return;
+        }
+        opened.subscription.scanned(
+                queueId,
+                ahead,
+                found.end(),
+                found.matches().stream().map(StoredMessage::offset).toList());
+        opened.wake();
+    }
+}

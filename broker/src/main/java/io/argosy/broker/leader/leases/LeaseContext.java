@@ -1,0 +1,29 @@
+package io.argosy.broker.leader.leases;
+
+import io.argosy.broker.leader.core.CommandProposer;
+import io.argosy.broker.leader.core.LeaderMemoryBudget;
+import io.argosy.broker.leader.core.Leadership;
+import io.argosy.broker.leader.session.ClientLiveness;
+import io.argosy.broker.state.group.ConsumerGroupTable;
+import io.argosy.broker.state.topic.TopicCatalog;
+import io.argosy.raft.RaftNode;
+import java.time.InstantSource;
+import java.util.concurrent.Executor;
+
+/** The dependencies that the lease and dead-letter code shares: the event loop, the log and the applied state. */
+public record LeaseContext(
+        RaftNode raft,
+        Leadership leadership,
+        ConsumeConfig config,
+        LeaderMemoryBudget memory,
+        ProgressReplicator proposer,
+        EventLoop loop,
+        Executor workers,
+        InstantSource clock,
+        QueueMessageSource queueMessages,
+        FilterScanner scanner,
+        ConsumerGroupPolicies policies,
+        ConsumerGroupTable applied,
+        TopicCatalog topics,
+        CommandProposer proposals,
+        ClientLiveness liveness) {}

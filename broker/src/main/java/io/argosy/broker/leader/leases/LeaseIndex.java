@@ -1,0 +1,148 @@
+package io.argosy.broker.leader.leases;
+
+import io.argosy.broker.leader.core.LeaderMemoryBudget;
+import io.argosy.broker.state.group.Lease;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+
+/**
+ * Indexes the {@link LeaseTable} by lease expiry, by receive request and by client, and accounts for their memory.
+ * Used on the event loop only.
+ */
+final class LeaseIndex {
+
+    private static final Comparator<UnackedMessage> BY_TIME = Comparator.comparingLong(
+                    (UnackedMessage delivery) -> delivery.lease.visibleAtMillis())
+            .thenComparingInt(delivery -> delivery.queue.ref.queueId())
+            .thenComparingLong(delivery -> delivery.offset);
+
+    /** The heap overhead of a string, excluding its characters. */
+    private static final int TEXT_BYTES = 48;
+
+    private final MemoryCharge memory;
+    private final MemoryCharge failures;
+    /** The messages whose lease has not expired, ordered by expiry time. */
+    private final NavigableSet<UnackedMessage> unexpired = new TreeSet<>(BY_TIME);
+
+    private final Map<Long, Set<UnackedMessage>> byAttempt = new HashMap<>();
+    private final Map<String, Integer> autoRenewing = new HashMap<>();
+    private int count;
+
+    LeaseIndex(LeaderMemoryBudget memory) {
+        this.memory = new MemoryCharge(memory.of(LeaderMemoryBudget.Use.HELD_MESSAGES));
+        this.failures = new MemoryCharge(memory.of(LeaderMemoryBudget.Use.FAILURE_TEXTS));
+    }
+
+    void add(UnackedMessage delivery) {
+        Lease lease = delivery.lease;
+        count++;
+        memory.take(LeaseTable.BYTES);
+        failures.take(failureBytes(lease));
+        unexpired.add(delivery);
+        if (lease.attemptKey() != 0) {
+            byAttempt
+                    .computeIfAbsent(lease.attemptKey(), key -> new TreeSet<>(BY_TIME))
+                    .add(delivery);
+        }
+        if (lease.autoRenew()) {
+            autoRenewing.merge(lease.clientId(), 1, Integer::sum);
+        }
+    }
+
+    /** Removes a message. Must be called before its lease changes. */
+    void remove(UnackedMessage delivery) {
+        Lease lease = delivery.lease;
+        count--;
+        memory.release(LeaseTable.BYTES);
+        failures.release(failureBytes(lease));
+        unexpired.remove(delivery);
+        if (lease.attemptKey() != 0) {
+            byAttempt.computeIfPresent(lease.attemptKey(), (key, known) -> {
+                known.remove(delivery);
+                return known.isEmpty() ? null : known;
+            });
+        }
+        if (lease.autoRenew()) {
+            autoRenewing.computeIfPresent(lease.clientId(), (client, before) -> before == 1 ? null : before - 1);
+        }
+    }
+
+    /**
+     * Estimates the heap for a failure text, which is stored here and in the applied state, usually at one byte per
+     * character.
+     */
+    private static int failureBytes(Lease lease) {
+        return lease.failure().isEmpty() ? 0 : 2 * (TEXT_BYTES + lease.failure().length());
+    }
+
+    /** Marks the lease as expired. The message stays tracked, because its attempt count is still needed. */
+    void expired(UnackedMessage delivery) {
+        unexpired.remove(delivery);
+    }
+
+    /** Returns the message with the earliest lease that has expired by now. */
+    Optional<UnackedMessage> firstExpired(long nowMillis) {
+        return unexpired.isEmpty() || unexpired.first().lease.visibleAtMillis() > nowMillis
+                ? Optional.empty()
+                : Optional.of(unexpired.first());
+    }
+
+    OptionalLong nextExpiryMillis() {
+        return unexpired.isEmpty()
+                ? OptionalLong.empty()
+                : OptionalLong.of(unexpired.first().lease.visibleAtMillis());
+    }
+
+    /** Returns the messages that were delivered to the receive request with this key. */
+    List<UnackedMessage> ofAttempt(long attemptKey) {
+        return List.copyOf(byAttempt.getOrDefault(attemptKey, Set.of()));
+    }
+
+    /**
+     * Returns a copy of the matching messages with unexpired leases, so the caller may change them while it iterates.
+     */
+    List<UnackedMessage> unexpired(Predicate<UnackedMessage> chosen) {
+        return unexpired.stream().filter(chosen).toList();
+    }
+
+    /** Returns the push consumers that hold leases. */
+    Set<String> autoRenewingClients() {
+        return new LinkedHashSet<>(autoRenewing.keySet());
+    }
+
+    boolean hasAutoRenewing(String clientId) {
+        return autoRenewing.containsKey(clientId);
+    }
+
+    int count() {
+        return count;
+    }
+
+    void chargeTo(String user) {
+        memory.chargeTo(user);
+        failures.chargeTo(user);
+    }
+
+    /** Returns whether the memory for in-flight messages, or the user's share of it, is exhausted. */
+    boolean isFull() {
+        return memory.isFull();
+    }
+
+    boolean canStoreFailures() {
+        return !failures.isFull();
+    }
+
+    void close() {
+        memory.close();
+        failures.close();
+    }
+}

@@ -1,0 +1,60 @@
+package io.argosy.broker.leader.leases;
+
+import io.argosy.broker.state.group.Lease;
+import java.util.ArrayList;
+import java.util.List;
+
+/** The messages leased to one receive request, as ranges of offsets that each share a lease. */
+public final class LeasedBatch {
+
+    /** A range of {@code count} consecutive offsets in a queue that share a lease. */
+    public record LeasedRange(SubscriptionQueue queue, long first, int count, Lease lease) {}
+
+    private final boolean repeated;
+    private final List<LeasedRange> slices = new ArrayList<>();
+    private int messages;
+
+    /**
+     * @param repeated whether this repeats an earlier response that may have arrived, so that its leases must not be
+     *     undone
+     */
+    LeasedBatch(boolean repeated) {
+        this.repeated = repeated;
+    }
+
+    public boolean repeated() {
+        return repeated;
+    }
+
+    public List<LeasedRange> slices() {
+        return slices;
+    }
+
+    public boolean isEmpty() {
+        return slices.isEmpty();
+    }
+
+    public int messages() {
+        return messages;
+    }
+
+    /** Returns the key of the receive request; 0 if the client never retries a request. */
+    long attemptKey() {
+        return slices.get(0).lease().attemptKey();
+    }
+
+    void add(LeasedRange slice) {
+        messages += slice.count;
+        int last = slices.size() - 1;
+        if (last >= 0) {
+            LeasedRange before = slices.get(last);
+            if (before.queue == slice.queue
+                    && before.first + before.count == slice.first
+                    && before.lease.equals(slice.lease)) {
+                slices.set(last, new LeasedRange(slice.queue, before.first, before.count + slice.count, slice.lease));
+                return;
+            }
+        }
+        slices.add(slice);
+    }
+}

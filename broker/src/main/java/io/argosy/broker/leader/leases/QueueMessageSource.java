@@ -1,0 +1,81 @@
+package io.argosy.broker.leader.leases;
+
+import io.argosy.broker.state.queue.MessageRun;
+import io.argosy.broker.state.queue.QueueIndex;
+import io.argosy.broker.state.queue.QueueOffsetRanges;
+import io.argosy.broker.state.queue.QueueReader;
+import io.argosy.broker.state.queue.StoredMessage;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/** Reads the applied messages of queues on this replica. Thread-safe; methods may block on the store. */
+public interface QueueMessageSource extends QueueOffsetRanges {
+
+    /** Returns the first offset stored at or after the time, or {@link #maxOffset} if there is none. */
+    long offsetAt(int topicId, int queueId, long timestampMillis);
+
+    /**
+     * Reads messages from the offset, or from {@link #minOffset} if that is higher, until the count or byte limit is
+     * reached. Returns at least one message if any exists.
+     */
+    CompletableFuture<List<StoredMessage>> read(int topicId, int queueId, long offset, int messagesMax, long bytesMax);
+
+    /** Receives the offset of a message and the hash of its tag or message group, which is 0 if it has none. */
+    interface HashVisitor {
+        void visit(long offset, int tagHash);
+    }
+
+    /**
+     * Visits the tag hashes of up to {@code messagesMax} messages from the offset, in order, using only the index.
+     *
+     * @return the offset after the last visited message, or the given offset if there is none
+     */
+    long tags(int topicId, int queueId, long offset, int messagesMax, HashVisitor visitor);
+
+    /** Visits the message group hashes in the same way as {@link #tags}. */
+    long groups(int topicId, int queueId, long offset, int messagesMax, HashVisitor visitor);
+
+    static QueueMessageSource of(QueueIndex index, QueueReader reader) {
+        return new QueueMessageSource() {
+            @Override
+            public long minOffset(int topicId, int queueId) {
+                return index.minOffset(topicId, queueId);
+            }
+
+            @Override
+            public long maxOffset(int topicId, int queueId) {
+                return index.maxOffset(topicId, queueId);
+            }
+
+            @Override
+            public long offsetAt(int topicId, int queueId, long timestampMillis) {
+                return index.offsetAt(topicId, queueId, timestampMillis);
+            }
+
+            @Override
+            public long tags(int topicId, int queueId, long offset, int messagesMax, HashVisitor visitor) {
+                return visit(index.locate(topicId, queueId, offset, messagesMax), offset, true, visitor);
+            }
+
+            @Override
+            public long groups(int topicId, int queueId, long offset, int messagesMax, HashVisitor visitor) {
+                return visit(index.locate(topicId, queueId, offset, messagesMax), offset, false, visitor);
+            }
+
+            private long visit(List<MessageRun> runs, long offset, boolean tags, HashVisitor visitor) {
+                for (MessageRun run : runs) {
+                    for (int i = 0; i < run.count(); i++) {
+                        visitor.visit(run.baseOffset() + i, tags ? run.tagHash(i) : run.groupHash(i));
+                    }
+                }
+                return runs.isEmpty() ? offset : runs.get(runs.size() - 1).endOffset();
+            }
+
+            @Override
+            public CompletableFuture<List<StoredMessage>> read(
+                    int topicId, int queueId, long offset, int messagesMax, long bytesMax) {
+                return reader.read(index.locate(topicId, queueId, offset, messagesMax), bytesMax);
+            }
+        };
+    }
+}

@@ -1,0 +1,33 @@
+package io.argosy.broker.leader.publish;
+
+import io.argosy.broker.api.AtomicPublisher.ConsumedMessage;
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.CallContext;
+import io.argosy.broker.state.command.ConditionalEnqueue;
+import java.util.List;
+import java.util.function.Consumer;
+
+/** Claims the consumed messages that an atomic send acknowledges together with the messages it publishes. */
+public interface AtomicAckClaimer {
+
+    /**
+     * Reserves the messages' leases for this request and records that in the log. The callback may run on any thread.
+     */
+    void claim(List<ConsumedMessage> inputs, CallContext context, Consumer<Claim> answer);
+
+    /** The result of a claim. */
+    sealed interface Claim {
+
+        /**
+         * The claimed leases, as the log entry will name them. Their validity is decided when the entry is applied: a
+         * retried request finds them already acknowledged.
+         *
+         * @param settled must be run once the entry has acknowledged the leases
+         */
+        record Held(List<ConditionalEnqueue.LeasedMessage> leases, Runnable settled) implements Claim {}
+
+        record Rejected(BrokerError error) implements Claim {}
+
+        record NotLeader() implements Claim {}
+    }
+}

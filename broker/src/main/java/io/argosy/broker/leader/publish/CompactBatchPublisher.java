@@ -1,0 +1,333 @@
+package io.argosy.broker.leader.publish;
+
+import static io.argosy.broker.leader.publish.MessageValidator.error;
+
+import io.argosy.broker.api.BatchPublisher;
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.Caller;
+import io.argosy.broker.api.Completion;
+import io.argosy.broker.api.ErrorCode;
+import io.argosy.broker.leader.core.CommandProposer;
+import io.argosy.broker.leader.core.CommandProposer.Outcome;
+import io.argosy.broker.leader.timer.DelayedMessagePolicy;
+import io.argosy.broker.state.command.EnqueueCondition;
+import io.argosy.broker.state.command.PublishMultiQueue;
+import io.argosy.broker.state.command.StorePendingCompact;
+import io.argosy.broker.state.command.TopicType;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.feature.FeatureLevel;
+import io.argosy.broker.state.message.CompactBatchExpander;
+import io.argosy.broker.state.message.MessageScanner;
+import io.argosy.broker.state.queue.MultiQueuePublishOutcome;
+import io.argosy.broker.state.queue.PublishOutcome;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.server.listener.ClientListenerFactory;
+import io.argosy.wire.batch.BodyCodec;
+import io.argosy.wire.batch.CompactBatch;
+import io.argosy.wire.batch.CompactBatchCursor;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+
+/**
+ * Publishes compact batches at the leader: validates each batch, stamps it with the time and the topic ID, and proposes
+ * its bytes without re-encoding them. Thread-safe.
+ */
+public record CompactBatchPublisher(
+        CommandProposer proposals,
+        PublishTopicResolver topics,
+        FeatureLevel features,
+        DelayedMessagePolicy delays,
+        InstantSource clock)
+        implements BatchPublisher {
+
+    /**
+     * The size limit of a batch with message groups, after expansion: pull consumers receive the whole batch at once,
+     * as single messages.
+     */
+    private static final int EXPANDED_BYTES_MAX = 8 << 20;
+
+    /**
+     * The maximum host name length in a batch of half or delayed messages, each of which gets a copy of the name. DNS
+     * names are never longer.
+     */
+    private static final int HOST_BYTES_MAX = 255;
+
+    /** A request with fewer batches gains little from sharing entries. */
+    private static final int MULTI_BATCHES_MIN = 16;
+
+    /** The maximum size of a batch in a multi-queue entry, compressed or decompressed. */
+    private static final int PART_BYTES_MAX = 8 << 10;
+
+    /**
+     * The maximum total size of the batches in a multi-queue entry. The log indexes file positions at this distance, so
+     * a consumer reads about this much from disk for any entry. No body is empty, so the limit also keeps ordinals
+     * below 65,536.
+     */
+    private static final int MULTI_BYTES_MAX = 32 << 10;
+
+    /** Publishes a batch in a log entry of its own. */
+    private void publish(
+            Caller caller, String topic, byte[] bytes, int batchAt, int batchBytes, Completion<Long> completion) {
+        ByteBuffer payload = ByteBuffer.wrap(bytes, batchAt, batchBytes).slice();
+        Optional<BrokerError> broken = validate(payload, () -> topics.rejection(caller, topic))
+                .or(() -> checkVersion(CompactBatch.of(payload)));
+        if (broken.isPresent()) {
+            completion.reject(broken.get());
+            return;
+        }
+        boolean hasGroups = CompactBatch.of(payload).hasGroups();
+        topics.find(caller, topic, hasGroups ? TopicType.FIFO : TopicType.NORMAL, found -> {
+            if (found instanceof Outcome.Done<TopicView> open) {
+                // The applier checks whether the message groups belong to the queue.
+                MessageValidator.typeMismatch(false, open.result())
+                        .filter(refusal -> !hasGroups)
+                        .or(() -> checkDelay(CompactBatch.of(payload)))
+                        .ifPresentOrElse(
+                                completion::reject,
+                                () -> propose(caller, open.result(), bytes, batchAt, payload, completion));
+            } else {
+                found.end(completion);
+            }
+        });
+    }
+
+    @Override
+    public Writer begin(Caller caller, String topic, int batchCount) {
+        boolean shares = batchCount >= MULTI_BATCHES_MIN && features.isOn(Feature.MULTI_QUEUE_ENTRIES);
+        return new RequestWriter(
+                caller,
+                topic,
+                shares ? topics.accepting(caller, topic).filter(found -> !found.isFifo()) : Optional.empty());
+    }
+
+    /**
+     * Proposes batches in the order of their request. Consecutive small batches share a log entry, but each is checked
+     * and answered separately. Not thread-safe.
+     */
+    private final class RequestWriter implements Writer {
+
+        private final Caller caller;
+        private final String topic;
+        /** The topic if batches may share log entries; empty if each batch gets its own entry. */
+        private final Optional<TopicView> sharedTopic;
+
+        private final long timestampMillis = clock.millis();
+        private List<CompactBatch> batches = new ArrayList<>();
+        private List<Completion<Long>> completions = new ArrayList<>();
+        private int sizeBytes;
+
+        private RequestWriter(Caller caller, String topic, Optional<TopicView> sharedTopic) {
+            this.caller = caller;
+            this.topic = topic;
+            this.sharedTopic = sharedTopic;
+        }
+
+        @Override
+        public void publish(byte[] bytes, int batchAt, int batchBytes, Completion<Long> completion) {
+            int partBytes = Math.max(batchBytes, CompactBatch.claimedBodiesBytes(bytes, batchAt, batchBytes));
+            if (sharedTopic.isEmpty()
+                    || partBytes > PART_BYTES_MAX
+                    || !CompactBatch.claimsVersion1(bytes, batchAt, batchBytes)) {
+                flush();
+                CompactBatchPublisher.this.publish(caller, topic, bytes, batchAt, batchBytes, completion);
+                return;
+            }
+            ByteBuffer payload = ByteBuffer.wrap(bytes, batchAt, batchBytes).slice();
+            // The caller's permission was checked for the whole request.
+            Optional<BrokerError> broken = validate(payload, Optional::empty);
+            if (broken.isPresent()) {
+                completion.reject(broken.get());
+                return;
+            }
+            if (sizeBytes + partBytes > MULTI_BYTES_MAX) {
+                flush();
+            }
+            CompactBatch.stamp(
+                    bytes, batchAt, timestampMillis, sharedTopic.get().topicId());
+            batches.add(CompactBatch.of(payload));
+            completions.add(completion);
+            sizeBytes += partBytes;
+        }
+
+        @Override
+        public void flush() {
+            if (batches.isEmpty()) {
+                return;
+            }
+            TopicView view = sharedTopic.orElseThrow();
+            PublishMultiQueue command = new PublishMultiQueue(timestampMillis, batches);
+            List<Completion<Long>> waiting = completions;
+            batches = new ArrayList<>(waiting.size());
+            completions = new ArrayList<>(waiting.size());
+            sizeBytes = 0;
+            proposals.propose(command, MultiQueuePublishOutcome.class, outcome -> {
+                for (int i = 0; i < waiting.size(); i++) {
+                    Outcome<Long> result = outcome instanceof Outcome.Done<MultiQueuePublishOutcome> done
+                            ? stored(view, done.result().batches().get(i))
+                            : outcome.asFailure();
+                    result.complete(waiting.get(i));
+                }
+            });
+        }
+    }
+
+    /** @param authorization checked before any work that is not proportional to the size of the payload */
+    private static Optional<BrokerError> validate(ByteBuffer payload, Supplier<Optional<BrokerError>> authorization) {
+        CompactBatch.CheckResult checked = CompactBatch.check(payload);
+        if (checked instanceof CompactBatch.CheckResult.Invalid broken) {
+            return error(ErrorCode.MESSAGE_CORRUPTED, broken.problem());
+        }
+        CompactBatch.CheckResult.Valid sound = (CompactBatch.CheckResult.Valid) checked;
+        if (sound.shortestBodyBytes() == 0) {
+            return error(ErrorCode.MESSAGE_BODY_EMPTY, "a body is empty");
+        }
+        if (sound.longestBodyBytes() > ClientListenerFactory.BODY_BYTES_MAX) {
+            return error(
+                    ErrorCode.MESSAGE_BODY_TOO_LARGE,
+                    "a body has " + sound.longestBodyBytes() + " bytes, at most " + ClientListenerFactory.BODY_BYTES_MAX
+                            + " are allowed");
+        }
+        if (payload.remaining() > ClientListenerFactory.REQUEST_BYTES_MAX) {
+            return error(
+                    ErrorCode.PAYLOAD_TOO_LARGE,
+                    "the batch has " + payload.remaining() + " bytes, at most "
+                            + ClientListenerFactory.REQUEST_BYTES_MAX + " are allowed");
+        }
+        CompactBatch batch = sound.batch();
+        if (batch.hasGroups() && CompactBatchExpander.bytesMax(batch) > EXPANDED_BYTES_MAX) {
+            return error(
+                    ErrorCode.PAYLOAD_TOO_LARGE,
+                    "as single messages the batch may take " + CompactBatchExpander.bytesMax(batch) + " bytes, at most "
+                            + EXPANDED_BYTES_MAX + " are allowed with message groups");
+        }
+        if (batch.isPending() && batch.bornHost().getBytes(StandardCharsets.UTF_8).length > HOST_BYTES_MAX) {
+            return error(
+                    ErrorCode.MESSAGE_PROPERTIES_TOO_LARGE,
+                    "the host name must be at most " + HOST_BYTES_MAX
+                            + " bytes in a batch of half or delayed messages");
+        }
+        // Checked once, before it is stored: a batch that cannot be decompressed would block all consumers of its
+        // queue.
+        if (batch.codec() != BodyCodec.NONE) {
+            Optional<BrokerError> unauthorized = authorization.get();
+            if (unauthorized.isPresent()) {
+                return unauthorized;
+            }
+            if (batch.openBodies().isEmpty()) {
+                return error(ErrorCode.MESSAGE_CORRUPTED, "the message bodies cannot be decompressed");
+            }
+        }
+        return batch.hasAttributes() || batch.hasGroups() ? checkAttributes(batch) : Optional.empty();
+    }
+
+    /**
+     * Returns a retriable error if the feature level does not allow the batch's format version. Clients send version 2
+     * only after a replica has advertised it, so this leader must be stale. The next leader may have stored the batch,
+     * so the client must retry instead of giving up.
+     */
+    private Optional<BrokerError> checkVersion(CompactBatch batch) {
+        return batch.version() == CompactBatch.VERSION
+                ? Optional.empty()
+                : features.whyDisabled(Feature.BATCH_VERSION_2).map(BrokerError::later);
+    }
+
+    private static Optional<BrokerError> checkAttributes(CompactBatch batch) {
+        MessageScanner scan = new MessageScanner();
+        ByteBuffer bytes = batch.bytes();
+        CompactBatchCursor cursor = batch.cursor();
+        while (cursor.next()) {
+            if (cursor.propertiesLength() == 0 && cursor.systemLength() == 0 && !batch.hasGroups()) {
+                continue;
+            }
+            if (!scan.scanAttributes(
+                    bytes,
+                    cursor.propertiesPosition(),
+                    cursor.propertiesLength(),
+                    cursor.systemPosition(),
+                    cursor.systemLength())) {
+                return error(
+                        ErrorCode.MESSAGE_CORRUPTED,
+                        "attributes of message " + cursor.ordinal() + ": " + scan.problem());
+            }
+            if (batch.hasGroups() ? scan.groupHash() == 0 : scan.messageGroup().isPresent()) {
+                return error(
+                        ErrorCode.MESSAGE_CORRUPTED,
+                        "message " + cursor.ordinal() + " and its batch do not agree whether it has a message group");
+            }
+            Optional<BrokerError> refusal = MessageValidator.checkAttributes(scan);
+            if (refusal.isPresent()) {
+                return refusal;
+            }
+        }
+        return Optional.empty();
+    }
+
+    private Optional<BrokerError> checkDelay(CompactBatch batch) {
+        if (!batch.isPending()) {
+            return Optional.empty();
+        }
+        long last = IntStream.range(0, batch.count())
+                .mapToLong(batch::dueMillis)
+                .max()
+                .orElseThrow();
+        return delays.problem(EnqueueCondition.ofCode(last), clock.millis());
+    }
+
+    private void propose(
+            Caller caller,
+            TopicView topic,
+            byte[] bytes,
+            int batchAt,
+            ByteBuffer payload,
+            Completion<Long> completion) {
+        CompactBatch.stamp(bytes, batchAt, clock.millis(), topic.topicId());
+        CompactBatch batch = CompactBatch.of(payload);
+        proposals.propose(
+                batch.isPending()
+                        ? new StorePendingCompact(
+                                        batch.timestampMillis(),
+                                        caller.identity().user(),
+                                        caller.ownName(topic.name()),
+                                        batch)
+                                .encode()
+                        : payload,
+                PublishOutcome.class,
+                outcome -> outcome.then(stored -> stored(topic, stored)).complete(completion));
+    }
+
+    /**
+     * Returns the error for an outdated sequence number. A producer has only one batch in flight per queue, so it sees
+     * this error only if another producer uses its ID.
+     */
+    private static BrokerError overtaken() {
+        return new BrokerError(
+                ErrorCode.ILLEGAL_MESSAGE_ID,
+                "the batch was not stored: the queue already has a batch with a higher sequence number"
+                        + " from the same producer. Unless this is a late retry, another producer uses the same"
+                        + " producer ID: close this producer and create a new one");
+    }
+
+    private static Outcome<Long> stored(TopicView topic, PublishOutcome outcome) {
+        if (outcome instanceof PublishOutcome.Superseded) {
+            return new Outcome.Rejected<>(overtaken());
+        }
+        if (outcome instanceof PublishOutcome.WrongQueue) {
+            return new Outcome.Rejected<>(new BrokerError(
+                    ErrorCode.ILLEGAL_MESSAGE_GROUP,
+                    "the message groups of the batch do not belong to that queue of topic " + topic.name()
+                            + "; send the messages individually"));
+        }
+        return outcome instanceof PublishOutcome.NoSuchQueue
+                ? new Outcome.Rejected<>(new BrokerError(
+                        ErrorCode.TOPIC_NOT_FOUND,
+                        "topic " + topic.name() + " has no such queue; it has " + topic.queueCount()
+                                + " unless it was deleted just now"))
+                : new Outcome.Done<>(outcome.offset(0));
+    }
+}

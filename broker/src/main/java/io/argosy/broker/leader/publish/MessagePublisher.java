@@ -1,0 +1,401 @@
+package io.argosy.broker.leader.publish;
+
+import static io.argosy.broker.leader.publish.MessageValidator.error;
+
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.CallContext;
+import io.argosy.broker.api.Completion;
+import io.argosy.broker.api.ErrorCode;
+import io.argosy.broker.api.Publisher;
+import io.argosy.broker.api.RecallHandle;
+import io.argosy.broker.leader.core.CommandProposer;
+import io.argosy.broker.leader.core.CommandProposer.Outcome;
+import io.argosy.broker.leader.core.TopicAccessChecker;
+import io.argosy.broker.leader.publish.SendBatcher.LaneKey;
+import io.argosy.broker.leader.publish.SendBatcher.Producer;
+import io.argosy.broker.leader.publish.SendBatcher.RequestPart;
+import io.argosy.broker.leader.remoting.TopicNumbers;
+import io.argosy.broker.leader.timer.DelayedMessagePolicy;
+import io.argosy.broker.state.command.EnqueueCondition;
+import io.argosy.broker.state.command.PublishBatch;
+import io.argosy.broker.state.command.TopicType;
+import io.argosy.broker.state.message.MessageScanner;
+import io.argosy.broker.state.pending.PendingMessageTable;
+import io.argosy.broker.state.queue.PublishOutcome;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.raft.LogEntry;
+import io.argosy.server.listener.ClientListenerFactory;
+import io.argosy.wire.batch.MessageGroupPartitioner;
+import io.argosy.wire.name.Namespaces;
+import java.nio.ByteBuffer;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/**
+ * Publishes individual messages at the leader: validates them, chooses their queues, proposes them, and completes the
+ * request once they are applied. The messages of a request that go to the same queue are in one log entry, so they are
+ * stored together or not at all. Other requests of the client may share that entry ({@link SendBatcher}).
+ */
+public final class MessagePublisher implements Publisher {
+
+    /** Keeps entries well below {@link LogEntry#PAYLOAD_BYTES_MAX}, while a message of the maximum size still fits. */
+    private static final int ENTRY_MESSAGE_BYTES_MAX = 6 << 20;
+
+    /** The retry delay that errors suggest to clients. RocketMQ gRPC clients use their own backoff. */
+    private static final String RETRY_AFTER = "; retry-after=1000ms";
+
+    private final SendBatcher entries;
+    private final PublishTopicResolver topics;
+    private final DelayedMessagePolicy delays;
+    private final InstantSource clock;
+    private final AtomicInteger roundRobin = new AtomicInteger();
+
+    public MessagePublisher(
+            CommandProposer proposals, PublishTopicResolver topics, DelayedMessagePolicy delays, InstantSource clock) {
+        this.delays = delays;
+        this.entries = new SendBatcher(proposals, clock);
+        this.topics = topics;
+        this.clock = clock;
+    }
+
+    @Override
+    public void send(CallContext context, SendRequest request, Completion<SendResult> completion) {
+        new SendOperation(context, request, completion).start();
+    }
+
+    /**
+     * One send request in progress. Only one thread at a time writes its state; the counter of open entries publishes
+     * the writes to the thread that responds.
+     */
+    private final class SendOperation {
+
+        private final CallContext context;
+        private final SendRequest request;
+        private final Completion<SendResult> completion;
+        private final List<IncomingMessage> messages = new ArrayList<>(1);
+        private String topicName = "";
+
+        /** The sender ID of a remoting producer; 0 if the client ID identifies the producer. */
+        private final long sender;
+
+        /**
+         * The queue count that the response reports so that the client can batch ordered messages (see
+         * {@link MessageGroupPartitioner}); 0 if it reports none.
+         */
+        private int groupQueues;
+
+        private final AtomicInteger open = new AtomicInteger();
+        private volatile boolean notLeader;
+        private volatile boolean unknown;
+
+        SendOperation(CallContext context, SendRequest request, Completion<SendResult> completion) {
+            this.context = context;
+            this.request = request;
+            this.sender = request.senderId();
+            this.completion = completion;
+        }
+
+        void start() {
+            Optional<BrokerError> refusal = readRequest();
+            if (refusal.isPresent()) {
+                completion.reject(refusal.get());
+            } else if (allRejected()) {
+                respond();
+            } else {
+                publish();
+            }
+        }
+
+        /** Scans the messages. Returns an error of the whole request; an error of one message is kept with it. */
+        private Optional<BrokerError> readRequest() {
+            if (request.messages().size() > ClientListenerFactory.MESSAGES_MAX) {
+                return error(
+                        ErrorCode.PAYLOAD_TOO_LARGE,
+                        "the request has more than " + ClientListenerFactory.MESSAGES_MAX
+                                + " messages; send smaller batches");
+            }
+            MessageScanner scan = new MessageScanner();
+            int topicPosition = 0;
+            int topicLength = 0;
+            for (ByteBuffer message : request.messages()) {
+                if (!scan.scan(message)) {
+                    return corrupted("message " + messages.size() + ": " + scan.problem());
+                }
+                if (messages.isEmpty()) {
+                    topicPosition = scan.topicPosition();
+                    topicLength = scan.topicLength();
+                    topicName = Namespaces.join(context.namespace(), scan.topic());
+                } else if (!scan.topicEquals(messages.get(0).bytes, topicPosition, topicLength)) {
+                    return corrupted("messages of one request must have the same topic");
+                }
+                messages.add(new IncomingMessage(scan, messages.size(), topicName, sender != 0));
+            }
+            return messages.isEmpty() ? corrupted("the request has no message") : Optional.empty();
+        }
+
+        private Optional<BrokerError> corrupted(String reason) {
+            return error(ErrorCode.MESSAGE_CORRUPTED, reason);
+        }
+
+        private boolean allRejected() {
+            for (IncomingMessage message : messages) {
+                if (!message.isRejected()) {
+                    return false;
+                }
+            }
+            return true;
+        }
+
+        private void publish() {
+            open.set(1);
+            topics.find(context, topicName, typeOfNewTopic(), found -> {
+                if (found instanceof Outcome.Done<TopicView> topic) {
+                    publishTo(topic.result());
+                } else {
+                    failed(found, messages);
+                    close();
+                }
+            });
+        }
+
+        /** Returns the type for an auto-created topic: ordered messages need a FIFO topic. */
+        private TopicType typeOfNewTopic() {
+            return delays.mayOrder() && messages.stream().anyMatch(IncomingMessage::isOrdered)
+                    ? TopicType.FIFO
+                    : TopicType.NORMAL;
+        }
+
+        private void publishTo(TopicView topic) {
+            long now = clock.millis();
+            groupQueues = topic.isFifo() && delays.mayOrderInBatches() ? topic.queuesOfGroups() : 0;
+            for (IncomingMessage message : messages) {
+                if (!message.isRejected()) {
+                    message.until = message.until.filter(until -> delays.waits(until, now));
+                    message.error = MessageValidator.typeMismatch(message.isOrdered(), topic)
+                            .or(() -> missingQueue(message, topic))
+                            .or(() -> message.until.flatMap(until -> delays.problem(until, now)));
+                }
+            }
+            if (allRejected()) {
+                close();
+                return;
+            }
+            chooseQueues(topic);
+            List<QueueBatch> parts = parts();
+            open.set(parts.size());
+            Producer producer = new Producer(
+                    client(), delays.knowsUsers() ? context.identity().user() : "");
+            for (QueueBatch part : parts) {
+                propose(topic, part, producer, now);
+            }
+        }
+
+        /** A remoting producer can rely on its queue for ordering, so its message must not go to another queue. */
+        private Optional<BrokerError> missingQueue(IncomingMessage message, TopicView topic) {
+            return sender == 0 || message.isOrdered() || message.queueId <= 0 || topic.hasQueue(message.queueId)
+                    ? Optional.empty()
+                    : error(
+                            ErrorCode.NOT_FOUND,
+                            "topic " + topic.name() + " has no queue " + message.queueId + "; its queues are 0 to "
+                                    + (topic.queueCount() - 1));
+        }
+
+        /**
+         * Returns the producer name that scopes deduplication. The name includes the user, so that another user cannot
+         * claim the producer's message IDs in advance.
+         */
+        private String client() {
+            if (sender != 0) {
+                // A remoting client has a different client ID at each replica.
+                return (delays.knowsUsers() ? context.identity().user() : "") + '#' + sender;
+            }
+            return delays.knowsUsers() ? context.client() : context.clientId();
+        }
+
+        /** Assigns a queue to each message, using the producer's choice if it is valid. */
+        private void chooseQueues(TopicView topic) {
+            int fallback = -1;
+            for (IncomingMessage message : messages) {
+                if (message.isOrdered()) {
+                    // Client libraries map message groups to queues differently, so the broker decides.
+                    message.queueId = topic.queueOfGroup(message.groupHash);
+                    continue;
+                }
+                int wanted = message.queueId == MessageScanner.ABSENT ? 0 : message.queueId;
+                boolean chosen = switch (request.queueSelection()) {
+                    case PRODUCER -> true;
+                    case PRODUCER_UNLESS_ZERO -> wanted != 0;
+                    case BROKER -> false;
+                };
+                if (chosen && topic.hasQueue(wanted)) {
+                    message.queueId = wanted;
+                    continue;
+                }
+                if (fallback < 0) {
+                    fallback = Integer.remainderUnsigned(roundRobin.getAndIncrement(), topic.queueCount());
+                }
+                message.queueId = fallback;
+            }
+        }
+
+        private List<QueueBatch> parts() {
+            List<QueueBatch> parts = new ArrayList<>(1);
+            for (IncomingMessage message : messages) {
+                if (!message.isRejected()) {
+                    partFor(message, parts).add(message);
+                }
+            }
+            return parts;
+        }
+
+        /**
+         * Returns the last part of the message's queue, which preserves the order, or a new part if the last one is
+         * full.
+         */
+        private QueueBatch partFor(IncomingMessage message, List<QueueBatch> parts) {
+            for (int i = parts.size() - 1; i >= 0; i--) {
+                QueueBatch part = parts.get(i);
+                if (part.isFor(message)) {
+                    if (part.hasRoomFor(message)) {
+                        return part;
+                    }
+                    break;
+                }
+            }
+            QueueBatch part = new QueueBatch(message);
+            parts.add(part);
+            return part;
+        }
+
+        private void propose(TopicView topic, QueueBatch part, Producer producer, long nowMillis) {
+            LaneKey way = new LaneKey(context.client(), topic.topicId(), part.queueId, part.waitsFor());
+            RequestPart share = new RequestPart(part.messages, part.messageBytes, (outcome, first) -> {
+                if (outcome instanceof Outcome.Done<PublishOutcome> done) {
+                    committed(part, topic, done.result(), first);
+                } else {
+                    failed(outcome, part.messages);
+                }
+                close();
+            });
+            entries.add(way, producer, share, nowMillis);
+        }
+
+        /** @param first the index of the part's first message within its log entry */
+        private void committed(QueueBatch part, TopicView topic, PublishOutcome outcome, int first) {
+            if (outcome instanceof PublishOutcome.NoSuchQueue) {
+                reject(part.messages, TopicAccessChecker.missing(topicName));
+                return;
+            }
+            for (int i = 0; i < part.messages.size(); i++) {
+                IncomingMessage message = part.messages.get(i);
+                if (message.until.isEmpty()) {
+                    message.offset = outcome.offset(first + i);
+                    if (sender != 0) {
+                        message.topicNumber = TopicNumbers.number(delays.brokerGroup(), topic.topicId());
+                    }
+                } else {
+                    waits(message, message.until.get(), topic, outcome.offset(first + i));
+                }
+            }
+        }
+
+        /** Gives a delayed or half message, which has no offset yet, its recall handle or transaction ID. */
+        private void waits(IncomingMessage message, EnqueueCondition until, TopicView topic, long ticket) {
+            Optional<String> name = Optional.of(
+                    new RecallHandle(delays.brokerGroup(), topic.topicId(), until, ticket, message.id()).encode());
+            if (until instanceof EnqueueCondition.Commit) {
+                message.transactionId = name;
+            } else {
+                message.recallHandle = name;
+            }
+        }
+
+        private void failed(Outcome<?> outcome, List<IncomingMessage> concerned) {
+            if (outcome instanceof Outcome.NotLeader) {
+                notLeader = true;
+            } else if (outcome instanceof Outcome.Unknown) {
+                unknown = true;
+            } else if (outcome instanceof Outcome.Busy<?> busy) {
+                reject(concerned, BrokerError.later(busy.reason() + RETRY_AFTER));
+            } else {
+                reject(concerned, outcome.error().orElseThrow());
+            }
+        }
+
+        /** Sets the error on each message that has none yet. */
+        private static void reject(List<IncomingMessage> concerned, BrokerError refusal) {
+            for (IncomingMessage message : concerned) {
+                if (!message.isRejected()) {
+                    message.error = Optional.of(refusal);
+                }
+            }
+        }
+
+        /**
+         * Records that one entry has its outcome, and responds after the last entry. Retrying the whole request at
+         * another leader stores no duplicates.
+         */
+        private void close() {
+            if (open.decrementAndGet() > 0) {
+                return;
+            }
+            if (unknown) {
+                completion.outcomeUnknown();
+            } else if (notLeader) {
+                completion.notLeader();
+            } else {
+                respond();
+            }
+        }
+
+        private void respond() {
+            List<MessageResult> results = new ArrayList<>(messages.size());
+            for (IncomingMessage message : messages) {
+                results.add(message.result());
+            }
+            completion.complete(new SendResult(results, groupQueues));
+        }
+    }
+
+    /**
+     * The messages of a request that go to one queue in one log entry. Either all of them are pending (delayed or half
+     * messages), or none is.
+     */
+    private static final class QueueBatch {
+
+        final int queueId;
+        final boolean waits;
+        final List<IncomingMessage> messages = new ArrayList<>(1);
+        int messageBytes;
+
+        QueueBatch(IncomingMessage first) {
+            queueId = first.queueId;
+            waits = first.until.isPresent();
+        }
+
+        boolean isFor(IncomingMessage message) {
+            return message.queueId == queueId && message.until.isPresent() == waits;
+        }
+
+        boolean hasRoomFor(IncomingMessage message) {
+            return messages.size() < PublishBatch.MESSAGES_MAX
+                    && messageBytes + message.length <= ENTRY_MESSAGE_BYTES_MAX;
+        }
+
+        void add(IncomingMessage message) {
+            messages.add(message);
+            messageBytes += message.length;
+        }
+
+        /** Returns a key that is equal for messages that can share a row in the state store. */
+        long waitsFor() {
+            return messages.get(0)
+                    .until
+                    .map(until -> until.code() / PendingMessageTable.SPREAD_MILLIS)
+                    .orElse(-1L);
+        }
+    }
+}

@@ -1,0 +1,214 @@
+package io.argosy.broker.leader.publish;
+
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.ErrorCode;
+import io.argosy.broker.state.message.MessageScanner;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.wire.name.MessageAttributeRules;
+import io.argosy.wire.name.RemotingAttributeRules;
+import io.argosy.wire.name.ShellQuoting;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+
+/** Validates messages before they are stored (client-plane 5). Each rule has its own error code. */
+final class MessageValidator {
+
+    static final int BODY_BYTES_MAX = 4 << 20;
+    static final int MESSAGE_GROUP_BYTES_MAX = 63;
+
+    /** RocketMQ gRPC clients send IDs of 34 bytes; this limit only rejects unreasonable values. */
+    static final int MESSAGE_ID_BYTES_MAX = 255;
+
+    private MessageValidator() {}
+
+    /**
+     * Returns the first rule that the scanned message violates. The topic is not checked.
+     *
+     * @param remoting whether a remoting client sent the message
+     */
+    static Optional<BrokerError> validate(MessageScanner message, boolean remoting) {
+        return body(message)
+                .or(() -> messageId(message))
+                .or(() -> remoting ? checkRemotingAttributes(message) : checkAttributes(message))
+                .or(() -> type(message));
+    }
+
+    private static Optional<BrokerError> checkRemotingAttributes(MessageScanner message) {
+        // The size includes the separators of the remoting format: two per property and one per key.
+        long bytes = attributeBytes(message) + 2L * message.userPropertyCount() + message.keyCount();
+        return RemotingAttributeRules.size(message.topic(), bytes)
+                .or(() -> message.tag().flatMap(RemotingAttributeRules::tag))
+                .map(MessageValidator::error)
+                .or(() -> keys(message, RemotingAttributeRules::key))
+                .or(() -> eachUserProperty(message))
+                .or(() -> messageGroup(message));
+    }
+
+    private static long attributeBytes(MessageScanner message) {
+        return (long) message.userPropertyBytes() + message.tagLength() + message.keyBytes();
+    }
+
+    /** Returns the first rule that the tag, the keys, the user properties or the message group violate. */
+    static Optional<BrokerError> checkAttributes(MessageScanner message) {
+        return tag(message)
+                .or(() -> keys(message, MessageAttributeRules::key))
+                .or(() -> userProperties(message))
+                .or(() -> messageGroup(message));
+    }
+
+    private static Optional<BrokerError> body(MessageScanner message) {
+        if (message.bodyLength() == 0) {
+            return error(ErrorCode.MESSAGE_BODY_EMPTY, "the body is empty");
+        }
+        if (message.bodyLength() > BODY_BYTES_MAX) {
+            return error(
+                    ErrorCode.MESSAGE_BODY_TOO_LARGE,
+                    "the body has " + message.bodyLength() + " bytes, at most " + BODY_BYTES_MAX + " are allowed");
+        }
+        return Optional.empty();
+    }
+
+    private static Optional<BrokerError> messageId(MessageScanner message) {
+        if (blank(message.bytes(), message.messageIdPosition(), message.messageIdLength())) {
+            return error(ErrorCode.ILLEGAL_MESSAGE_ID, "the message id is blank");
+        }
+        if (message.messageIdLength() > MESSAGE_ID_BYTES_MAX) {
+            return error(
+                    ErrorCode.ILLEGAL_MESSAGE_ID,
+                    "the message id has " + message.messageIdLength() + " bytes, at most " + MESSAGE_ID_BYTES_MAX
+                            + " are allowed");
+        }
+        return Optional.empty();
+    }
+
+    private static Optional<BrokerError> tag(MessageScanner message) {
+        return message.tagLength() == 0
+                ? Optional.empty()
+                : MessageAttributeRules.tag(message.tag().orElse("")).map(MessageValidator::error);
+    }
+
+    private static Optional<BrokerError> keys(
+            MessageScanner message, Function<String, Optional<MessageAttributeRules.Violation>> rule) {
+        if (message.keyCount() == 0) {
+            return Optional.empty();
+        }
+        List<BrokerError> found = new ArrayList<>(0);
+        message.keys((bytes, position, length) -> {
+            rule.apply(text(bytes, position, length))
+                    .map(MessageValidator::error)
+                    .ifPresent(found::add);
+            return found.isEmpty();
+        });
+        return found.stream().findFirst();
+    }
+
+    private static Optional<BrokerError> userProperties(MessageScanner message) {
+        return MessageAttributeRules.sizes(message.userPropertyCount(), attributeBytes(message))
+                .map(MessageValidator::error)
+                .or(() -> eachUserProperty(message));
+    }
+
+    private static Optional<BrokerError> eachUserProperty(MessageScanner message) {
+        if (message.userPropertyCount() == 0) {
+            return Optional.empty();
+        }
+        List<BrokerError> found = new ArrayList<>(0);
+        message.userProperties((in, keyPosition, keyLength, valuePosition, valueLength) -> {
+            MessageAttributeRules.property(text(in, keyPosition, keyLength), text(in, valuePosition, valueLength))
+                    .map(MessageValidator::error)
+                    .ifPresent(found::add);
+            return found.isEmpty();
+        });
+        return found.stream().findFirst();
+    }
+
+    private static BrokerError error(MessageAttributeRules.Violation broken) {
+        return new BrokerError(ErrorCode.valueOf(broken.codeName()), broken.reason());
+    }
+
+    private static Optional<BrokerError> messageGroup(MessageScanner message) {
+        Optional<String> group = message.messageGroup();
+        if (group.isEmpty() || group.get().isEmpty()) {
+            return Optional.empty();
+        }
+        if (group.get().isBlank() || MessageAttributeRules.hasControlCharacter(group.get())) {
+            return error(ErrorCode.ILLEGAL_MESSAGE_GROUP, "the message group is blank or contains a control character");
+        }
+        if (group.get().getBytes(StandardCharsets.UTF_8).length > MESSAGE_GROUP_BYTES_MAX) {
+            return error(
+                    ErrorCode.ILLEGAL_MESSAGE_GROUP,
+                    "the message group has more than " + MESSAGE_GROUP_BYTES_MAX + " bytes");
+        }
+        return Optional.empty();
+    }
+
+    private static Optional<BrokerError> type(MessageScanner message) {
+        int declared = message.messageType();
+        int derived = message.derivedType();
+        if (declared == MessageScanner.TYPE_TRANSACTION && derived == MessageScanner.TYPE_NORMAL) {
+            derived = MessageScanner.TYPE_TRANSACTION;
+        }
+        if (declared != MessageScanner.TYPE_UNSPECIFIED && declared != derived) {
+            return error(
+                    ErrorCode.MESSAGE_PROPERTY_CONFLICT_WITH_TYPE,
+                    "declared as " + name(declared) + ", but its fields make it " + name(derived));
+        }
+        if (derived != MessageScanner.TYPE_NORMAL
+                && derived != MessageScanner.TYPE_FIFO
+                && derived != MessageScanner.TYPE_DELAY
+                && derived != MessageScanner.TYPE_TRANSACTION) {
+            return error(ErrorCode.UNSUPPORTED, "messages of type " + name(derived) + " are not supported yet");
+        }
+        return Optional.empty();
+    }
+
+    /**
+     * Returns an error if a FIFO topic gets a message without a message group, or another topic gets a message with
+     * one.
+     */
+    static Optional<BrokerError> typeMismatch(boolean hasGroup, TopicView topic) {
+        if (hasGroup == topic.isFifo()) {
+            return Optional.empty();
+        }
+        return error(
+                ErrorCode.MESSAGE_PROPERTY_CONFLICT_WITH_TYPE,
+                hasGroup
+                        ? "topic " + topic.name()
+                                + " accepts only messages without a message group; for ordered messages, run 'argosy topic"
+                                + " alter --type fifo " + ShellQuoting.quoteLast(topic.name()) + "'"
+                        : "topic " + topic.name() + " is of type FIFO and accepts only messages with a message group");
+    }
+
+    private static String name(int type) {
+        return switch (type) {
+            case MessageScanner.TYPE_NORMAL -> "NORMAL";
+            case MessageScanner.TYPE_FIFO -> "FIFO";
+            case MessageScanner.TYPE_DELAY -> "DELAY";
+            case MessageScanner.TYPE_TRANSACTION -> "TRANSACTION";
+            case MessageScanner.TYPE_LITE -> "LITE";
+            case MessageScanner.TYPE_PRIORITY -> "PRIORITY";
+            default -> "type " + type;
+        };
+    }
+
+    /** Checks the first byte before decoding, because almost every text begins with a printable ASCII character. */
+    private static boolean blank(ByteBuffer bytes, int position, int length) {
+        return length == 0
+                || ((bytes.get(position) <= ' ')
+                        && text(bytes, position, length).isBlank());
+    }
+
+    static String text(ByteBuffer bytes, int position, int length) {
+        byte[] copy = new byte[length];
+        bytes.get(position, copy);
+        return new String(copy, StandardCharsets.UTF_8);
+    }
+
+    static Optional<BrokerError> error(ErrorCode code, String reason) {
+        return Optional.of(new BrokerError(code, reason));
+    }
+}

@@ -1,0 +1,203 @@
+package io.argosy.broker.leader.publish;
+
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.Caller;
+import io.argosy.broker.api.ErrorCode;
+import io.argosy.broker.leader.core.CommandProposer;
+import io.argosy.broker.leader.core.CommandProposer.Outcome;
+import io.argosy.broker.leader.core.TopicAccessChecker;
+import io.argosy.broker.leader.core.TopicAccessChecker.Use;
+import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.command.ExtendTopicToGroup;
+import io.argosy.broker.state.command.ExtendTopicToGroup.Subscriber;
+import io.argosy.broker.state.command.FullLogPolicy;
+import io.argosy.broker.state.command.TopicPermission;
+import io.argosy.broker.state.command.TopicSettings;
+import io.argosy.broker.state.command.TopicType;
+import io.argosy.broker.state.topic.TopicCatalog.AutoCreate;
+import io.argosy.broker.state.topic.TopicCommandOutcome;
+import io.argosy.broker.state.topic.TopicTable;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.wire.access.AccessPermission.Resource;
+import io.argosy.wire.name.ResourceNames;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+
+/**
+ * Resolves the target topic of a send at the leader. It auto-creates the topic if that is allowed (D18), and rejects
+ * the send while the topic accepts no messages.
+ */
+public final class PublishTopicResolver {
+
+    /**
+     * The maximum number of consumer groups in a topic creation, because one entry writes a row per group and queue.
+     */
+    private static final int READERS_MAX = 1000;
+
+    private final CommandProposer proposals;
+    private final TopicAccessChecker uses;
+    private final AutoCreate autoCreate;
+    private final Duration retention;
+    private final RemoteTopicLocator elsewhere;
+    private final BooleanSupplier maySpread;
+    private final WriteGate gate;
+    private final RecreatedTopicDetector deleted;
+    private final InstantSource clock;
+    private final LongAdder lookups = new LongAdder();
+
+    /**
+     * @param retention the retention period of auto-created topics
+     * @param elsewhere checks that no other broker group already hosts the topic
+     * @param maySpread whether the feature level allows a {@link ExtendTopicToGroup} command
+     */
+    public PublishTopicResolver(
+            CommandProposer proposals,
+            TopicTable topics,
+            TopicAccessChecker uses,
+            AutoCreate autoCreate,
+            Duration retention,
+            RemoteTopicLocator elsewhere,
+            BooleanSupplier maySpread,
+            WriteGate gate,
+            InstantSource clock) {
+        this.proposals = proposals;
+        this.uses = uses;
+        this.autoCreate = autoCreate;
+        this.retention = retention;
+        this.elsewhere = elsewhere;
+        this.maySpread = maySpread;
+        this.gate = gate;
+        this.deleted = new RecreatedTopicDetector(topics, clock);
+        this.clock = clock;
+    }
+
+    /** Returns the number of topic lookups for sends so far. Every send request makes at least one. Any thread. */
+    public long lookupCount() {
+        return lookups.sum();
+    }
+
+    /** Returns why the caller may not send to the topic. Unlike {@link #find}, this creates no topic. */
+    Optional<BrokerError> rejection(Caller caller, String name) {
+        try {
+            var unused = uses.find(caller, Use.WRITE, name);
+            return Optional.empty();
+        } catch (BrokerError refusal) {
+            return Optional.of(refusal);
+        }
+    }
+
+    /** Returns the topic if it exists and accepts the caller's messages now. Otherwise {@link #find} says why not. */
+    Optional<TopicView> accepting(Caller caller, String name) {
+        lookups.increment();
+        try {
+            return gate.closed().isPresent()
+                    ? Optional.empty()
+                    : uses.find(caller, Use.WRITE, name)
+                            .filter(topic -> open(topic).isDone());
+        } catch (BrokerError refusal) {
+            return Optional.empty();
+        }
+    }
+
+    /**
+     * Finds or auto-creates the topic. Calls the listener once: immediately, on the applier thread, or on a thread of
+     * {@link RemoteTopicLocator}.
+     *
+     * @param type the type of the topic if it is auto-created
+     */
+    void find(Caller caller, String name, TopicType type, Consumer<Outcome<TopicView>> listener) {
+        find(caller, name, type, autoCreate.queueCount(), listener);
+    }
+
+    /** @param queueCount the number of queues if the topic is auto-created */
+    public void find(
+            Caller caller, String name, TopicType type, int queueCount, Consumer<Outcome<TopicView>> listener) {
+        lookups.increment();
+        Optional<String> closed = gate.closed();
+        if (closed.isPresent()) {
+            listener.accept(new Outcome.Busy<>(closed.get()));
+            return;
+        }
+        Optional<TopicView> topic;
+        try {
+            topic = uses.find(caller, Use.WRITE, name);
+        } catch (BrokerError refusal) {
+            listener.accept(new Outcome.Rejected<>(refusal));
+            return;
+        }
+        if (topic.isPresent()) {
+            listener.accept(open(topic.get()));
+        } else if (ResourceNames.isRetryTopic(name)) {
+            create(caller, name, 1, type, listener); // Each broker group has its own retry topics.
+        } else if (autoCreate.enabled() && ResourceNames.creatableBySend(name)) {
+            elsewhere.checkCreation(name, reason -> {
+                if (reason.isPresent()) {
+                    listener.accept(new Outcome.Rejected<>(new BrokerError(
+                            ErrorCode.TOPIC_NOT_FOUND, "topic " + name + " is not hosted here: " + reason.get())));
+                } else {
+                    create(caller, name, queueCount, type, listener);
+                }
+            });
+        } else {
+            listener.accept(new Outcome.Rejected<>(TopicAccessChecker.missing(name)));
+        }
+    }
+
+    /** Returns the topic if it currently accepts messages, and otherwise a retriable failure. */
+    private Outcome<TopicView> open(TopicView topic) {
+        Optional<String> full = gate.closed(topic);
+        return full.isPresent() ? new Outcome.Busy<>(full.get()) : new Outcome.Done<>(topic);
+    }
+
+    /**
+     * Builds the command that creates the topic. Consumer groups that read the topic in a dead broker group are
+     * included, so that they do not start at the latest offset here.
+     */
+    private Command creation(String name, int queueCount, TopicType type) {
+        List<Subscriber> readers = elsewhere.formerReaders(name).stream()
+                .limit(READERS_MAX)
+                .map(group -> new Subscriber(group, false, List.of()))
+                .toList();
+        if (readers.isEmpty() || type != TopicType.NORMAL || !maySpread.getAsBoolean()) {
+            return new CreateTopic(clock.millis(), name, queueCount, retention, FullLogPolicy.DELETE_OLDEST, type);
+        }
+        TopicSettings settings = new TopicSettings(
+                Optional.of(FullLogPolicy.DELETE_OLDEST),
+                Optional.of(retention),
+                Optional.empty(),
+                Optional.of(TopicPermission.READ_WRITE),
+                OptionalInt.of(queueCount),
+                OptionalInt.empty());
+        return new ExtendTopicToGroup(clock.millis(), name, settings, readers);
+    }
+
+    private void create(
+            Caller caller, String name, int queueCount, TopicType type, Consumer<Outcome<TopicView>> listener) {
+        Optional<BrokerError> overQuota = uses.reserve(caller::identity, Resource.TOPIC, name);
+        if (overQuota.isPresent()) {
+            listener.accept(new Outcome.Rejected<>(overQuota.get()));
+            return;
+        }
+        proposals.propose(
+                creation(name, queueCount, type),
+                TopicCommandOutcome.class,
+                outcome -> listener.accept(outcome.then(result -> {
+                    if (result instanceof TopicCommandOutcome.Created created) {
+                        deleted.created(created.topic());
+                        return open(created.topic());
+                    }
+                    return result instanceof TopicCommandOutcome.Exists exists
+                            ? open(exists.topic())
+                            : new Outcome.Rejected<>(new BrokerError(
+                                    ErrorCode.FORBIDDEN,
+                                    "topic " + name + " cannot be created: the group has too many queues"));
+                })));
+    }
+}

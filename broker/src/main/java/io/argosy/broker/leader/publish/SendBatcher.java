@@ -1,0 +1,219 @@
+package io.argosy.broker.leader.publish;
+
+import io.argosy.broker.leader.core.CommandProposer;
+import io.argosy.broker.leader.core.CommandProposer.Outcome;
+import io.argosy.broker.leader.core.SerialRunner;
+import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.EnqueueCondition;
+import io.argosy.broker.state.command.PublishBatch;
+import io.argosy.broker.state.command.PublishBatch.ClientHash;
+import io.argosy.broker.state.command.StorePending;
+import io.argosy.broker.state.queue.PublishOutcome;
+import java.time.InstantSource;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.ObjIntConsumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Combines concurrent sends into shared log entries, because the entry is the main cost of a single message. A send to
+ * an idle lane is proposed immediately. Sends that arrive while the lane has an entry in flight accumulate until that
+ * entry completes or they fill an entry. Thread-safe.
+ *
+ * <p>{@link SerialRunner} proposes the entries of a lane in order, on whichever thread is available. The class uses a lock
+ * instead of an owner thread, so that a lone send does not pay for a thread hand-off.
+ */
+final class SendBatcher {
+
+    private static final Logger log = LoggerFactory.getLogger(SendBatcher.class);
+
+    /** The size limit of a shared entry. A single request may exceed it. */
+    static final int ENTRY_BYTES = 256 << 10;
+
+    /**
+     * The limit of accumulated bytes in all lanes. Above it, sends are proposed immediately, and the log's own limits
+     * reject the excess.
+     */
+    static final int GATHERED_BYTES_MAX = 8 << 20;
+
+    /** The estimated heap overhead of an accumulated message. It also bounds the number of messages in an entry. */
+    private static final int OVERHEAD_BYTES = 512;
+
+    /**
+     * The maximum wait in a lane, after which a send is returned to its router. The send may have been retried at
+     * another leader meanwhile, and message IDs are deduplicated for only a minute.
+     */
+    static final long WAIT_MILLIS_MAX = 10_000;
+
+    /**
+     * The key of a lane. Sends with the same key are stored in arrival order.
+     *
+     * @param client the client key of the connection
+     * @param waitsFor equal for pending messages that can share an entry, and for all messages with immediate delivery
+     */
+    record LaneKey(String client, int topicId, int queueId, long waitsFor) {}
+
+    /**
+     * The producer identity, which a log entry stores once for all its messages.
+     *
+     * @param name the scope within which messages are deduplicated
+     * @param user the producer's user; empty if it is unknown
+     */
+    record Producer(String name, String user) {}
+
+    /**
+     * The messages of one request that are stored together. They are already validated, so they fail only if the whole
+     * entry fails.
+     *
+     * @param listener receives the entry's outcome and the index of the first message in the entry; called as in
+     *     {@link CommandProposer#propose}
+     */
+    record RequestPart(
+            List<IncomingMessage> messages, int messageBytes, ObjIntConsumer<Outcome<PublishOutcome>> listener) {
+
+        private int weight() {
+            return messageBytes + messages.size() * OVERHEAD_BYTES;
+        }
+    }
+
+    private final CommandProposer proposals;
+    private final InstantSource clock;
+
+    // This object's lock guards the following fields and all lane state.
+    /** The lanes that have waiting sends or an entry in flight. */
+    private final Map<LaneKey, Lane> lanes = new HashMap<>();
+
+    private long gatheredBytes;
+
+    SendBatcher(CommandProposer proposals, InstantSource clock) {
+        this.proposals = proposals;
+        this.clock = clock;
+    }
+
+    /**
+     * Adds the messages to their lane, and proposes them unless they can wait for more. The caller must not hold a
+     * lock.
+     */
+    void add(LaneKey way, Producer producer, RequestPart share, long nowMillis) {
+        Lane lane;
+        synchronized (this) {
+            lane = lanes.computeIfAbsent(way, Lane::new);
+            PendingEntry last = lane.waiting.peekLast();
+            if (last == null || !last.producer.equals(producer) || last.weight + share.weight() > ENTRY_BYTES) {
+                last = new PendingEntry(producer, nowMillis);
+                lane.waiting.add(last);
+            }
+            last.shares.add(share);
+            last.weight += share.weight();
+            gatheredBytes += share.weight();
+        }
+        lane.steps.run();
+    }
+
+    private final class Lane {
+
+        private final LaneKey way;
+        private final SerialRunner steps = new SerialRunner(SendBatcher.this, this::nextStep);
+        /** The entries that are not proposed yet. Only the last one accepts more messages. */
+        private final Deque<PendingEntry> waiting = new ArrayDeque<>(2);
+
+        private int inFlight;
+
+        /**
+         * Whether an entry was lost with the leadership. The waiting sends then fail too, so that they are not stored
+         * before the retry of the lost entry.
+         */
+        private boolean interrupted;
+
+        Lane(LaneKey way) {
+            this.way = way;
+        }
+
+        private Optional<Runnable> nextStep() {
+            PendingEntry first = waiting.peek();
+            if (first == null) {
+                if (inFlight == 0) {
+                    lanes.remove(way, this);
+                }
+                return Optional.empty();
+            }
+            boolean takesMore = waiting.size() == 1 && first.weight < ENTRY_BYTES && gatheredBytes < GATHERED_BYTES_MAX;
+            if (inFlight > 0 && takesMore && !interrupted) {
+                return Optional.empty();
+            }
+            waiting.remove();
+            gatheredBytes -= first.weight;
+            long nowMillis = clock.millis();
+            interrupted |= nowMillis - first.sinceMillis > WAIT_MILLIS_MAX;
+            if (interrupted) {
+                interrupted = !waiting.isEmpty();
+                return Optional.of(() -> first.complete(new Outcome.NotLeader<>(Optional.empty())));
+            }
+            inFlight++;
+            return Optional.of(() -> proposals.propose(
+                    first.command(way, nowMillis), PublishOutcome.class, outcome -> decided(first, outcome)));
+        }
+
+        private void decided(PendingEntry entry, Outcome<PublishOutcome> outcome) {
+            synchronized (SendBatcher.this) {
+                inFlight--;
+                interrupted |= !waiting.isEmpty()
+                        && (outcome instanceof Outcome.NotLeader || outcome instanceof Outcome.Unknown);
+            }
+            entry.complete(outcome);
+            steps.run();
+        }
+    }
+
+    /** The sends that will form one log entry. Not modified after removal from the lane. */
+    private static final class PendingEntry {
+
+        private final Producer producer;
+        private final long sinceMillis;
+        private final List<RequestPart> shares = new ArrayList<>(1);
+        private int weight;
+
+        PendingEntry(Producer producer, long sinceMillis) {
+            this.producer = producer;
+            this.sinceMillis = sinceMillis;
+        }
+
+        Command command(LaneKey way, long nowMillis) {
+            int count = 0;
+            int bytes = 0;
+            for (RequestPart share : shares) {
+                count += share.messages.size();
+                bytes += share.messageBytes;
+            }
+            PublishBatch.Builder batch = new PublishBatch.Builder(
+                    way.topicId, way.queueId, nowMillis, ClientHash.of(producer.name), count, bytes);
+            List<EnqueueCondition> untils = new ArrayList<>(0);
+            for (RequestPart share : shares) {
+                for (IncomingMessage message : share.messages) {
+                    batch.add(message.bytes, message.position, message.length, message.tagHash);
+                    message.until.ifPresent(untils::add);
+                }
+            }
+            return untils.isEmpty() ? batch.build() : new StorePending(nowMillis, untils, batch.build(), producer.user);
+        }
+
+        /** Notifies each send of the outcome. An exception in one listener does not affect the others. */
+        void complete(Outcome<PublishOutcome> outcome) {
+            int first = 0;
+            for (RequestPart share : shares) {
+                try {
+                    share.listener.accept(outcome, first);
+                } catch (RuntimeException e) {
+                    log.error("cannot respond to a send producer={}", producer.name, e);
+                }
+                first += share.messages.size();
+            }
+        }
+    }
+}

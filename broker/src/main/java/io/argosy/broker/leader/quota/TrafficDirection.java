@@ -1,0 +1,17 @@
+package io.argosy.broker.leader.quota;
+
+import io.argosy.wire.access.Quota;
+
+/** The direction of message traffic, from the cluster's point of view. */
+public enum TrafficDirection {
+    IN(Quota.BYTES_IN, Quota.MESSAGES_IN),
+    OUT(Quota.BYTES_OUT, Quota.MESSAGES_OUT);
+
+    final Quota bytes;
+    final Quota messages;
+
+    TrafficDirection(Quota bytes, Quota messages) {
+        this.bytes = bytes;
+        this.messages = messages;
+    }
+}

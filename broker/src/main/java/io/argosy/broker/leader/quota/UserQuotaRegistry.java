@@ -1,0 +1,102 @@
+package io.argosy.broker.leader.quota;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.argosy.broker.api.Caller;
+import io.argosy.broker.state.command.ReplaceClusterSettings;
+import io.argosy.broker.state.settings.ClusterSettingsApplier;
+import io.argosy.proto.v1.AccessMode;
+import io.argosy.proto.v1.ClusterSettings;
+import io.argosy.proto.v1.User;
+import io.argosy.wire.access.AuthenticationResult;
+import io.argosy.wire.access.Quota;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * This replica's view of the quotas of all users. Quotas apply only while access control is on, because users are not
+ * reliably identified otherwise. Thread-safe.
+ */
+public final class UserQuotaRegistry {
+
+    private static final Logger log = LoggerFactory.getLogger(UserQuotaRegistry.class);
+
+    /**
+     * The delay before a rejection that the client would retry immediately. A longer delay would hold too much memory.
+     */
+    public static final long REJECT_DELAY_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private final QuotaMeter meter;
+    private final LongSupplier nanoClock;
+    /** All users that have a quota. */
+    private Map<String, UserQuota> known = Map.of();
+
+    /** The quotas that are currently enforced; empty while access control is off. */
+    private volatile Map<String, UserQuota> users = Map.of();
+
+    public UserQuotaRegistry(QuotaMeter meter, LongSupplier nanoClock) {
+        this.meter = meter;
+        this.nanoClock = nanoClock;
+    }
+
+    /** Loads the quotas from the cluster settings, now and after each change. */
+    public void follow(ClusterSettingsApplier settings) {
+        settings.onChange(() -> settings.current().ifPresent(this::learn));
+        settings.current().ifPresent(this::learn);
+    }
+
+    private void learn(ReplaceClusterSettings settings) {
+        try {
+            learn(ClusterSettings.parseFrom(settings.content()));
+        } catch (InvalidProtocolBufferException e) {
+            log.error("cannot read the quotas; the previous ones still apply version={}", settings.version(), e);
+        }
+    }
+
+    synchronized void learn(ClusterSettings settings) {
+        Map<String, UserQuota> after = new HashMap<>();
+        for (User user : settings.getUsersList()) {
+            Map<Quota, Long> limits = limits(user);
+            if (!limits.isEmpty()) {
+                UserQuota before = known.get(user.getName());
+                after.put(
+                        user.getName(),
+                        before != null && before.has(limits)
+                                ? before
+                                : new UserQuota(user.getName(), limits, meter, nanoClock.getAsLong()));
+            }
+        }
+        known = Map.copyOf(after);
+        users = settings.getAccess() == AccessMode.ACCESS_MODE_ON ? known : Map.of();
+    }
+
+    private static Map<Quota, Long> limits(User user) {
+        Map<Quota, Long> limits = new EnumMap<>(Quota.class);
+        for (Quota quota : Quota.values()) {
+            long limit = quota.of(user);
+            if (limit != 0) {
+                limits.put(quota, limit);
+            }
+        }
+        return limits;
+    }
+
+    /** Returns the quotas of the caller's user; empty if the user has none. */
+    public Optional<UserQuota> of(Caller caller) {
+        return of(caller::identity);
+    }
+
+    /** @param identity evaluated only if some user has a quota, because identifying a caller is not free */
+    public Optional<UserQuota> of(Supplier<AuthenticationResult> identity) {
+        Map<String, UserQuota> now = users;
+        return now.isEmpty()
+                ? Optional.empty()
+                : Optional.ofNullable(now.get(identity.get().user()));
+    }
+}

@@ -1,0 +1,90 @@
+package io.argosy.broker.leader.remoting;
+
+import io.argosy.broker.api.MessageSelector;
+import io.argosy.broker.state.filter.IllegalFilterException;
+import io.argosy.broker.state.filter.MessageFilter;
+import io.argosy.proto.v1.FilterSummary;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Extends the SQL92 filter of a push consumer by the filters of the members with which it shares queues (ADR 36). No
+ * other member reads the consumer's queues, so a message that only another member's filter matches would be lost. A tag
+ * filter cannot be extended, because clients apply it again. One instance per consumer group. Any thread.
+ */
+final class MemberFilterCombiner {
+
+    /** Filters of current members. A summary may be shortened, so filters are also recorded from pulls. */
+    private final Map<FilterSummary, MessageFilter> parsed = new ConcurrentHashMap<>();
+
+    /** Forgets the filters that no member has any more. */
+    void retain(GroupMembership membership) {
+        if (!parsed.isEmpty()) {
+            Set<FilterSummary> current = membership.members().stream()
+                    .flatMap(member -> member.subscription().filters().values().stream())
+                    .collect(Collectors.toSet());
+            parsed.keySet().retainAll(current);
+        }
+    }
+
+    /** @param client the key of the caller */
+    MessageFilter filterOfPull(GroupMembership membership, String client, String topic, MessageFilter own) {
+        String id = membership.idOf(client).orElse("");
+        boolean differ = membership
+                .setOf(id)
+                .filter(set -> set.subscriptions().size() > 1)
+                .isPresent();
+        if (!differ) {
+            return own;
+        }
+        FilterSummary summary = FilterSummaries.of(new MessageSelector(own.isOfSql(), own.expression()));
+        if (pushFilters(membership, topic, member -> member.id().equals(id)).noneMatch(summary::equals)) {
+            return own; // A pull consumer chooses the filter of each pull.
+        }
+        parsed.putIfAbsent(summary, own);
+        if (!own.isOfSql()) {
+            return own;
+        }
+        // A SQL92 filter overlaps every subscription to the topic, so all of these members are in the caller's set.
+        List<MessageFilter> others = pushFilters(
+                        membership, topic, member -> !member.id().equals(id))
+                .filter(other -> !other.equals(summary))
+                .distinct()
+                .limit(GroupMembership.SUBSCRIPTIONS_MAX)
+                .flatMap(other -> parse(other).stream())
+                .toList();
+        return own.or(others);
+    }
+
+    private static Stream<FilterSummary> pushFilters(
+            GroupMembership membership, String topic, Predicate<RemotingGroupMember> selected) {
+        return membership.members().stream()
+                .filter(selected)
+                .filter(member ->
+                        !member.mode().getBroadcasting() && !member.mode().getPulling())
+                .flatMap(member ->
+                        Stream.ofNullable(member.subscription().filters().get(topic)));
+    }
+
+    /** Returns nothing for an invalid filter, or for a long one that no pull has contained yet. */
+    private Optional<MessageFilter> parse(FilterSummary summary) {
+        if (FilterSummaries.isShortened(summary)) {
+            return Optional.ofNullable(parsed.get(summary));
+        }
+        try {
+            return Optional.of(parsed.computeIfAbsent(
+                    summary,
+                    first -> first.getSql()
+                            ? MessageFilter.ofSql(first.getText())
+                            : MessageFilter.ofTags(first.getText())));
+        } catch (IllegalFilterException e) {
+            return Optional.empty(); // The pulls of that member are rejected with this error.
+        }
+    }
+}

@@ -1,0 +1,166 @@
+package io.argosy.broker.leader.remoting;
+
+import io.argosy.broker.api.CallContext;
+import io.argosy.broker.api.Completion;
+import io.argosy.broker.api.ConsumerLocks;
+import io.argosy.broker.api.ConsumerLocks.LockRequest;
+import io.argosy.broker.api.QueueName;
+import io.argosy.broker.leader.core.Leadership;
+import io.argosy.broker.leader.core.MonotonicScheduler;
+import io.argosy.broker.leader.core.TopicAccessChecker;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.server.listener.ByteBudget;
+import io.argosy.wire.name.ResourceNames;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+
+/**
+ * The leader's queue locks. An orderly remoting consumer reads a queue only while it holds its lock, and renews the
+ * lock every 20 s. A new leader starts without locks, which is safe as long as the members of the group are unchanged,
+ * because each member requests only its own queues. Each {@link MemberSet} has its own lock on a queue, because the
+ * sets read different messages. The state is confined to the timer thread.
+ */
+public final class QueueLockTable implements ConsumerLocks {
+
+    /** How long a lock lasts without renewal; the same as in RocketMQ. */
+    static final Duration LOCK_DURATION = Duration.ofSeconds(60);
+
+    /** The maximum number of locks of all consumer groups; each takes about 200 bytes. */
+    static final int LOCKS_MAX = 200_000;
+
+    /** A lock counts once more for each multiple of this length in its owner's client ID. */
+    private static final int SLOT_CHARS = 256;
+
+    private static final long SWEEP_NANOS = Duration.ofMinutes(1).toNanos();
+
+    private record Key(String group, QueueName queue) {}
+
+    /** @param set the owner's member set; empty if the leader does not know the member */
+    private record Owner(String member, Optional<MemberSet> set, long untilNanos, ByteBudget share) {
+
+        int slots() {
+            return 1 + member.length() / SLOT_CHARS;
+        }
+
+        boolean excludes(Owner other) {
+            return !member.equals(other.member)
+                    && (set.isEmpty() || other.set.isEmpty() || set.get().overlaps(other.set.get()));
+        }
+    }
+
+    private final TopicAccessChecker uses;
+    private final Leadership leadership;
+    private final MonotonicScheduler timers;
+    private final RemotingGroupRegistry groups;
+    private final Map<Key, List<Owner>> owners = new HashMap<>();
+    private final ByteBudget slots = new ByteBudget(LOCKS_MAX, 0);
+    private long term;
+    private long sweptNanos;
+
+    public QueueLockTable(
+            TopicAccessChecker uses, Leadership leadership, MonotonicScheduler timers, RemotingGroupRegistry groups) {
+        this.groups = groups;
+        this.uses = uses;
+        this.leadership = leadership;
+        this.timers = timers;
+        this.sweptNanos = timers.nanoTime();
+    }
+
+    @Override
+    public void lock(CallContext context, LockRequest request, Completion<List<Integer>> completion) {
+        String group = uses.group(context, request.group());
+        Set<Integer> there = new HashSet<>();
+        for (int i = 0; i < request.queues().size(); i++) {
+            if (exists(context, group, request.queues().get(i))) {
+                there.add(i);
+            }
+        }
+        ByteBudget share = slots.of(context.identity().user());
+        MonotonicScheduler.Handle unused = timers.schedule(0, () -> serve(share, group, request, there, completion));
+    }
+
+    /**
+     * Returns whether the queue exists. Locks on other queues are not granted, because clients could fill the memory
+     * with them.
+     */
+    private boolean exists(CallContext context, String group, QueueName queue) {
+        String name = queue.topic();
+        Optional<TopicView> topic = uses.find(context, TopicAccessChecker.Use.SETTLE, name);
+        // Consumers lock the queue of their retry topic before that topic exists.
+        return topic.map(found -> found.hasQueue(queue.queueId()))
+                .orElse(name.equals(ResourceNames.RETRY_PREFIX + group) && queue.queueId() == 0);
+    }
+
+    /** @param there the indexes of the requested queues that exist */
+    private void serve(
+            ByteBudget share,
+            String group,
+            LockRequest request,
+            Set<Integer> there,
+            Completion<List<Integer>> completion) {
+        Leadership.View view = leadership.view();
+        if (!view.self()) {
+            completion.notLeader();
+            return;
+        }
+        long nowNanos = timers.nanoTime();
+        Predicate<Owner> expired = owner -> owner.untilNanos - nowNanos <= 0;
+        if (view.term() != term) {
+            term = view.term();
+            releaseEverywhere(owner -> true);
+        }
+        if (nowNanos - sweptNanos > SWEEP_NANOS) {
+            sweptNanos = nowNanos;
+            releaseEverywhere(expired);
+        }
+        Owner caller = new Owner(
+                request.member(),
+                groups.membership(group).setOf(request.member()),
+                nowNanos + LOCK_DURATION.toNanos(),
+                share);
+        // All queues that one request locked have the same owner, which is compared only once.
+        IdentityHashMap<Owner, Boolean> excluded = new IdentityHashMap<>();
+        Predicate<Owner> excludes = owner -> excluded.computeIfAbsent(owner, caller::excludes);
+        List<Integer> locked = new ArrayList<>();
+        for (int i = 0; i < request.queues().size(); i++) {
+            Key key = new Key(group, request.queues().get(i));
+            List<Owner> holders = new ArrayList<>(owners.getOrDefault(key, List.of()));
+            release(holders, expired);
+            boolean renews = release(holders, owner -> owner.member.equals(caller.member));
+            // A consumer that has a queue keeps it, even if its user's share has shrunk since.
+            if (!request.unlock()
+                    && there.contains(i)
+                    && holders.stream().noneMatch(excludes)
+                    && (renews || !share.isFull())) {
+                share.forceTake(caller.slots());
+                holders.add(caller);
+                locked.add(i);
+            }
+            if (holders.isEmpty()) {
+                owners.remove(key);
+            } else {
+                owners.put(key, holders);
+            }
+        }
+        completion.complete(locked);
+    }
+
+    private void releaseEverywhere(Predicate<Owner> chosen) {
+        owners.values().forEach(holders -> release(holders, chosen));
+        owners.values().removeIf(List::isEmpty);
+    }
+
+    /** Removes the chosen owners and frees their slots. Returns whether there were any. */
+    private static boolean release(List<Owner> holders, Predicate<Owner> chosen) {
+        holders.stream().filter(chosen).forEach(owner -> owner.share.release(owner.slots()));
+        return holders.removeIf(chosen);
+    }
+}

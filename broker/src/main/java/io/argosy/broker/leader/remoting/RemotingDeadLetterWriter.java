@@ -1,0 +1,126 @@
+package io.argosy.broker.leader.remoting;
+
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.CallContext;
+import io.argosy.broker.api.Completion;
+import io.argosy.broker.api.DeadLetterCopies;
+import io.argosy.broker.api.DeadLetterCopies.CopyRequest;
+import io.argosy.broker.api.EmptyResult;
+import io.argosy.broker.api.ErrorCode;
+import io.argosy.broker.leader.core.CommandProposer;
+import io.argosy.broker.leader.core.TopicAccessChecker;
+import io.argosy.broker.leader.publish.WriteGate;
+import io.argosy.broker.log.EditableMessage;
+import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.command.PublishBatch;
+import io.argosy.broker.state.command.PublishBatch.ClientHash;
+import io.argosy.broker.state.queue.PublishOutcome;
+import io.argosy.broker.state.topic.TopicCommandOutcome;
+import io.argosy.broker.state.topic.TopicTable;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.wire.batch.BytesHash;
+import io.argosy.wire.name.DeadLetterProperties;
+import io.argosy.wire.name.ResourceNames;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.Optional;
+
+/**
+ * Stores messages that remoting consumers failed to process in the dead-letter queue, in the usual format.
+ *
+ * @param retention the retention period of a new dead-letter queue
+ */
+public record RemotingDeadLetterWriter(
+        TopicAccessChecker uses,
+        TopicTable topics,
+        CommandProposer proposals,
+        WriteGate gate,
+        Duration retention,
+        InstantSource clock)
+        implements DeadLetterCopies {
+
+    @Override
+    public void copy(CallContext context, CopyRequest request, Completion<EmptyResult> completion) {
+        String group = uses.group(context, request.group());
+        String name = ResourceNames.DEAD_LETTER_PREFIX + group;
+        gate.closed().ifPresent(reason -> {
+            throw BrokerError.later(reason);
+        });
+        EditableMessage letter;
+        try {
+            letter = deadLetter(request, group, name);
+        } catch (IOException e) {
+            throw new BrokerError(ErrorCode.MESSAGE_CORRUPTED, "the message cannot be read: " + e.getMessage());
+        }
+        ClientHash sender = ClientHash.of(context.client() + '#' + request.senderId());
+        Optional<TopicView> letters = topics.topic(name);
+        if (letters.isPresent()) {
+            store(letters.get(), letter, sender, completion);
+            return;
+        }
+        CreateTopic creation = new CreateTopic(clock.millis(), name, 1, retention);
+        proposals.propose(creation, TopicCommandOutcome.class, outcome -> {
+            Optional<TopicView> created = topics.topic(name);
+            if (!outcome.isDone()) {
+                outcome.end(completion);
+            } else if (created.isPresent()) {
+                store(created.get(), letter, sender, completion);
+            } else {
+                completion.reject(
+                        ErrorCode.FORBIDDEN,
+                        "topic " + name
+                                + " cannot be created: the broker group has reached its maximum number of queues");
+            }
+        });
+    }
+
+    private static EditableMessage deadLetter(CopyRequest request, String group, String name) throws IOException {
+        EditableMessage letter = EditableMessage.parse(request.message());
+        String source = request.source().topic();
+        boolean wasRetried = source.equals(ResourceNames.RETRY_PREFIX + group);
+        String named = request.namedOrigin();
+        String topic = wasRetried && ResourceNames.topicProblem(named).isEmpty() ? named : source;
+        letter.putProperty(DeadLetterProperties.REASON, request.reason())
+                .putProperty(DeadLetterProperties.ATTEMPTS, Integer.toString(request.attempts()))
+                .putProperty(DeadLetterProperties.ORIGIN_TOPIC, topic)
+                .putProperty(DeadLetterProperties.ORIGIN_MESSAGE_ID, letter.id())
+                .putProperty(
+                        DeadLetterProperties.ORIGIN_QUEUE,
+                        Integer.toString(request.source().queueId()))
+                .putProperty(DeadLetterProperties.ORIGIN_OFFSET, Long.toString(request.offset()));
+        if (wasRetried) {
+            letter.putProperty(DeadLetterProperties.RETRY_TOPIC, source);
+        } else {
+            letter.removeProperty(DeadLetterProperties.RETRY_TOPIC);
+        }
+        letter.clearDelivery();
+        letter.markDeadLettered(name, topic);
+        return letter;
+    }
+
+    private void store(
+            TopicView letters, EditableMessage letter, ClientHash sender, Completion<EmptyResult> completion) {
+        Optional<String> full = gate.closed(letters);
+        if (full.isPresent()) {
+            completion.reject(BrokerError.later(full.get()));
+            return;
+        }
+        ByteBuffer bytes = letter.serialize();
+        String tag = letter.tag();
+        PublishBatch batch = new PublishBatch.Builder(
+                        letters.topicId(), 0, clock.millis(), sender, 1, bytes.remaining())
+                .add(bytes, 0, bytes.remaining(), tag.isEmpty() ? 0 : BytesHash.ofTag(tag))
+                .build();
+        proposals.propose(batch, PublishOutcome.class, outcome -> {
+            if (!(outcome instanceof CommandProposer.Outcome.Done<PublishOutcome> done)) {
+                outcome.end(completion);
+            } else if (done.result() instanceof PublishOutcome.NoSuchQueue) {
+                completion.reject(TopicAccessChecker.missing(letters.name()));
+            } else {
+                completion.complete(EmptyResult.DONE);
+            }
+        });
+    }
+}

@@ -1,0 +1,398 @@
+package io.argosy.broker.leader.remoting;
+
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.CallContext;
+import io.argosy.broker.api.Completion;
+import io.argosy.broker.api.ErrorCode;
+import io.argosy.broker.api.GroupMembers;
+import io.argosy.broker.api.GroupMembers.WatchRequest;
+import io.argosy.broker.api.GroupMembers.WatchResult;
+import io.argosy.broker.leader.core.Leadership;
+import io.argosy.broker.leader.core.MonotonicScheduler;
+import io.argosy.broker.leader.core.TopicAccessChecker;
+import io.argosy.proto.v1.SoughtPlaces;
+import io.argosy.server.listener.ByteBudget;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+
+/**
+ * Tracks the members of remoting consumer groups on the leader. Each consumer computes its queues from the member list
+ * of its {@link MemberSet}, so all members of a set must see the same list. A member is alive while it has a pending
+ * watch, and for {@link #IDLE_TIMEOUT} afterwards. Any thread may call the public methods; all other code runs on the timer
+ * thread.
+ */
+public final class RemotingGroupCoordinator implements GroupMembers {
+
+    /** How long a member stays in its group without a pending watch. */
+    static final Duration IDLE_TIMEOUT = Duration.ofSeconds(5);
+
+    /** How long a new leader waits for the members that the previous leader knew. */
+    static final Duration GRACE_PERIOD = Duration.ofSeconds(5);
+
+    /** The maximum number of pending watches. Each member has one per replica. */
+    private static final int WAITING_MAX = 50_000;
+
+    /**
+     * The maximum number of member connections. A connection counts once more for each {@link #SLOT_CHARS} characters
+     * of its names.
+     */
+    static final int CONNECTIONS_MAX = 50_000;
+
+    private static final int SLOT_CHARS = 512;
+
+    /** Prefix of the connection of a member that only other members have reported. */
+    private static final String EARLIER = "earlier ";
+
+    private static final long ANSWER_MARGIN_NANOS = Duration.ofMillis(500).toNanos();
+
+    private final TopicAccessChecker uses;
+    private final Leadership leadership;
+    private final MonotonicScheduler timers;
+
+    private final Map<String, Group> groups = new HashMap<>();
+    private final RemotingGroupRegistry published;
+    private final ByteBudget waitingSlots;
+    private final ByteBudget connectionSlots = new ByteBudget(CONNECTIONS_MAX, 0);
+
+    private boolean leading;
+    private long term;
+    private long settledNanos;
+
+    public RemotingGroupCoordinator(TopicAccessChecker uses, Leadership leadership, MonotonicScheduler timers) {
+        this(uses, leadership, timers, WAITING_MAX);
+    }
+
+    RemotingGroupCoordinator(
+            TopicAccessChecker uses, Leadership leadership, MonotonicScheduler timers, int waitingMax) {
+        this.waitingSlots = new ByteBudget(waitingMax, 0);
+        this.uses = uses;
+        this.leadership = leadership;
+        this.timers = timers;
+        this.published = new RemotingGroupRegistry(timers);
+        leadership.onChange(() -> execute(this::followLeadership));
+    }
+
+    private void execute(Runnable action) {
+        MonotonicScheduler.Handle unused = timers.schedule(0, action);
+    }
+
+    /**
+     * Returns whether remoting consumers of the group currently read the topic, which excludes the group's other
+     * consumers from it.
+     */
+    public boolean reads(String group, String topic) {
+        return published.membership(group).reads(topic);
+    }
+
+    /** Returns the view of the members that any thread may use. */
+    public RemotingGroupRegistry published() {
+        return published;
+    }
+
+    @Override
+    public void watch(CallContext context, WatchRequest request, Completion<WatchResult> completion) {
+        watch(context, request, completion, () -> {});
+    }
+
+    /** @param onAdmitted runs on the thread of the timers before the response, if the caller is admitted as a member */
+    public void watch(
+            CallContext context, WatchRequest request, Completion<WatchResult> completion, Runnable onAdmitted) {
+        String group = uses.group(context, request.group());
+        // Checks the permission for each topic, because joining excludes the group's other consumers from it.
+        request.topics().forEach(topic -> uses.find(context, TopicAccessChecker.Use.SETTLE, topic));
+        execute(() -> serve(context, group, request, completion, onAdmitted));
+    }
+
+    /**
+     * Notifies each remoting consumer of the group once that an operator has reset the offsets. These consumers track
+     * their own offsets.
+     *
+     * @param offsets the new offsets by queue ID
+     */
+    public void offsetsReset(String group, String topic, Map<Integer, Long> offsets) {
+        SoughtPlaces places =
+                SoughtPlaces.newBuilder().setTopic(topic).putAllOffsets(offsets).build();
+        execute(() -> Optional.ofNullable(groups.get(group)).ifPresent(known -> known.sought(places)));
+    }
+
+    private void serve(
+            CallContext context,
+            String name,
+            WatchRequest request,
+            Completion<WatchResult> completion,
+            Runnable onAdmitted) {
+        followLeadership();
+        if (!leading) {
+            completion.notLeader();
+            return;
+        }
+        String user = context.identity().user();
+        Group existing = groups.get(name);
+        boolean joins = !request.member().isEmpty()
+                && (existing == null || !existing.connections.containsKey(request.connection()));
+        if (waitingSlots.of(user).isFull() || (joins && connectionSlots.of(user).isFull())) {
+            completion.reject(new BrokerError(
+                    ErrorCode.TOO_MANY_REQUESTS,
+                    "the broker group has reached its maximum number of remoting consumers, or this user's share of"
+                            + " that number: close some"));
+            return;
+        }
+        if (request.member().isEmpty() && !groups.containsKey(name) && timers.nanoTime() - settledNanos < 0) {
+            // A consumer that is missing from the list would stop reading. After an error, it keeps its queues.
+            completion.reject(new BrokerError(
+                    ErrorCode.HA_NOT_AVAILABLE, "the new leader does not know the members yet; try again"));
+            return;
+        }
+        Group group = groups.computeIfAbsent(name, Group::new);
+        if (request.member().isEmpty()
+                && group.membership.isDivided()
+                && group.membership.idOf(context.client()).isEmpty()) {
+            // The client keeps its queues after an error. With the list of another set, it would drop them.
+            completion.reject(new BrokerError(
+                    ErrorCode.HA_NOT_AVAILABLE, "the consumer has not sent a heartbeat yet; try again"));
+            return;
+        }
+        if (!request.member().isEmpty()) {
+            onAdmitted.run();
+        }
+        RemotingGroupMember caller = RemotingGroupMember.of(context.client(), request);
+        if (timers.nanoTime() - settledNanos < 0) {
+            request.known().forEach(id -> group.addAssumed(user, caller.assumed(id)));
+        }
+        long leftNanos = context.deadlineNanos() - timers.nanoTime() - ANSWER_MARGIN_NANOS;
+        long waitNanos = request.waitMax().toNanos();
+        group.ask(user, caller, request, Math.max(0, Math.min(leftNanos, waitNanos)), completion);
+    }
+
+    private void followLeadership() {
+        Leadership.View view = leadership.view();
+        if (view.self() == leading && (!leading || view.term() == term)) {
+            return;
+        }
+        leading = view.self();
+        term = view.term();
+        settledNanos = timers.nanoTime() + GRACE_PERIOD.toNanos();
+        List<Group> ended = List.copyOf(groups.values());
+        groups.clear();
+        published.clear();
+        ended.forEach(Group::end);
+    }
+
+    /** One connection of a member. It exists while a watch is pending, and between two watches. */
+    private static final class MemberConnection {
+        final String member;
+        final RemotingGroupMember details;
+        MonotonicScheduler.Handle end = () -> {};
+
+        private final ByteBudget share;
+        private final int slots;
+
+        /** Charges the connection to its user's share of the connection limit, until {@link #release}. */
+        MemberConnection(String connection, RemotingGroupMember details, ByteBudget share) {
+            this.member = details.id();
+            this.details = details;
+            this.share = share;
+            this.slots = 1
+                    + (connection.length() + member.length() + details.address().length()) / SLOT_CHARS;
+            share.forceTake(slots);
+        }
+
+        void release() {
+            end.cancel();
+            share.release(slots);
+        }
+    }
+
+    /** A watch that waits for a change of the members. Compared by identity. */
+    private static final class PendingWatch {
+        final String connection;
+        /** The member whose list the call gets; empty if the caller is unknown. */
+        final String caller;
+
+        final List<String> known;
+        final Completion<WatchResult> completion;
+        final ByteBudget share;
+        MonotonicScheduler.Handle end = () -> {};
+
+        PendingWatch(
+                String connection,
+                String caller,
+                List<String> known,
+                Completion<WatchResult> completion,
+                ByteBudget share) {
+            this.share = share;
+            this.caller = caller;
+            this.connection = connection;
+            this.known = known;
+            this.completion = completion;
+        }
+    }
+
+    private final class Group {
+
+        private final String name;
+        /** The member connections, by connection ID. */
+        private final Map<String, MemberConnection> connections = new HashMap<>();
+
+        private final Set<PendingWatch> waiting = new HashSet<>();
+
+        /** The membership, derived from the member connections. */
+        private GroupMembership membership = GroupMembership.EMPTY;
+
+        /** The offset resets that have not been delivered yet, by member ID. */
+        private final Map<String, List<SoughtPlaces>> pendingResets = new HashMap<>();
+
+        Group(String name) {
+            this.name = name;
+        }
+
+        /** Adds a member that the previous leader knew, until {@link #GRACE_PERIOD} has passed. */
+        void addAssumed(String user, RemotingGroupMember member) {
+            ByteBudget share = connectionSlots.of(user);
+            String connection = EARLIER + member.id();
+            // An older leader gave a broadcasting consumer the list of all members, whose mode may differ.
+            if (!member.mode().getBroadcasting()
+                    && !share.isFull()
+                    && !connections.containsKey(connection)
+                    && connections.values().stream().noneMatch(place -> place.member.equals(member.id()))) {
+                MemberConnection place = new MemberConnection(connection, member, share);
+                connections.put(connection, place);
+                place.end = timers.schedule(settledNanos - timers.nanoTime(), () -> remove(connection, place));
+            }
+        }
+
+        void ask(
+                String user,
+                RemotingGroupMember caller,
+                WatchRequest request,
+                long waitNanos,
+                Completion<WatchResult> completion) {
+            String connection = request.connection();
+            if (!request.member().isEmpty()) {
+                Optional.ofNullable(connections.remove(EARLIER + caller.id())).ifPresent(MemberConnection::release);
+                MemberConnection before =
+                        connections.put(connection, new MemberConnection(connection, caller, connectionSlots.of(user)));
+                if (before != null) {
+                    before.release();
+                }
+                if (before == null || !before.details.equals(caller)) {
+                    changed();
+                }
+            } else if (!request.changedConnection().isEmpty()) {
+                waiting.stream()
+                        .filter(call -> call.connection.equals(request.changedConnection()))
+                        .toList()
+                        .forEach(this::answerWaiting);
+            }
+            String id = caller.id().isEmpty() ? membership.idOf(caller.client()).orElse("") : caller.id();
+            PendingWatch call = new PendingWatch(connection, id, request.known(), completion, waitingSlots.of(user));
+            if (waitNanos == 0
+                    || pendingResets.containsKey(request.member())
+                    || !call.known.equals(membership.peersOf(id))) {
+                answer(call);
+                return;
+            }
+            waiting.add(call);
+            call.share.forceTake(1);
+            call.end = timers.schedule(waitNanos, () -> answerWaiting(call));
+            completion.onCancel(() -> execute(() -> onCancelled(call)));
+        }
+
+        void sought(SoughtPlaces moved) {
+            members()
+                    .forEach(member -> pendingResets
+                            .computeIfAbsent(member, first -> new ArrayList<>())
+                            .add(moved));
+            for (PendingWatch call : List.copyOf(waiting)) {
+                if (pendingResets.containsKey(memberOf(call))) {
+                    answerWaiting(call);
+                }
+            }
+        }
+
+        private String memberOf(PendingWatch call) {
+            MemberConnection place = connections.get(call.connection);
+            return place == null ? "" : place.member;
+        }
+
+        private List<String> members() {
+            Set<String> members = new TreeSet<>();
+            connections.values().forEach(place -> members.add(place.member));
+            return List.copyOf(members);
+        }
+
+        private void changed() {
+            membership = new GroupMembership(
+                    connections.values().stream().map(place -> place.details).toList());
+            published.publish(name, membership);
+            pendingResets.keySet().retainAll(members());
+            for (PendingWatch call : List.copyOf(waiting)) {
+                if (!call.known.equals(membership.peersOf(call.caller))) {
+                    answerWaiting(call);
+                }
+            }
+            if (connections.isEmpty() && waiting.isEmpty()) {
+                groups.remove(name, this);
+            }
+        }
+
+        private boolean leave(PendingWatch call) {
+            if (!waiting.remove(call)) {
+                return false;
+            }
+            call.share.release(1);
+            call.end.cancel();
+            return true;
+        }
+
+        private void answerWaiting(PendingWatch call) {
+            if (leave(call)) {
+                answer(call);
+            }
+        }
+
+        private void answer(PendingWatch call) {
+            MemberConnection place = connections.get(call.connection);
+            if (place != null) {
+                place.end.cancel();
+                place.end = timers.schedule(IDLE_TIMEOUT.toNanos(), () -> remove(call.connection, place));
+            }
+            List<SoughtPlaces> resets =
+                    Optional.ofNullable(pendingResets.remove(memberOf(call))).orElse(List.of());
+            call.completion.complete(new WatchResult(membership.peersOf(call.caller), resets));
+            if (connections.isEmpty() && waiting.isEmpty()) {
+                groups.remove(name, this);
+            }
+        }
+
+        /** Removes the connection of a cancelled watch: the member has disconnected or unregistered. */
+        private void onCancelled(PendingWatch call) {
+            MemberConnection place = connections.get(call.connection);
+            if (leave(call) && place != null) {
+                remove(call.connection, place);
+            }
+        }
+
+        private void remove(String connection, MemberConnection place) {
+            if (connections.remove(connection, place)) {
+                place.release();
+                changed();
+            }
+        }
+
+        void end() {
+            connections.values().forEach(MemberConnection::release);
+            connections.clear();
+            List<PendingWatch> calls = List.copyOf(waiting);
+            calls.forEach(this::leave);
+            calls.forEach(call -> call.completion.notLeader());
+        }
+    }
+}

@@ -1,0 +1,227 @@
+package io.argosy.broker.leader.remoting;
+
+import io.argosy.broker.api.CallContext;
+import io.argosy.broker.leader.consume.RemotingConsumerCoordinator;
+import io.argosy.broker.leader.core.MonotonicScheduler;
+import io.argosy.broker.log.EditableMessage;
+import io.argosy.broker.state.filter.MessageFilter;
+import io.argosy.broker.state.group.GroupQueueKey;
+import io.argosy.broker.state.queue.StoredMessage;
+import io.argosy.proto.v1.ConsumerMode;
+import io.argosy.proto.v1.FilterSummary;
+import io.argosy.proto.v1.MemberConflict;
+import io.argosy.server.remoting.RemotingProperties;
+import io.argosy.server.session.ClientKey;
+import io.argosy.wire.name.Namespaces;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.IntPredicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The consumer groups that have remoting consumers now, as {@link RemotingGroupCoordinator} publishes them for other threads. The state
+ * of a group is in the leader's memory, and is dropped with its last member, or once the commits of its sets have expired. Any thread.
+ *
+ * <p>A group stores one offset per queue, but each {@link MemberSet} reads the queue at its own pace. The stored offset
+ * is the lowest one that any set has committed, so a set that restarts skips nothing.
+ */
+public final class RemotingGroupRegistry implements RemotingConsumerCoordinator {
+
+    /** How long the commit of a set holds back the stored offset. Running clients commit every 5 seconds. */
+    static final Duration COMMIT_RETENTION = Duration.ofMinutes(10);
+
+    private record Commit(MemberSet set, long offset, long atNanos) {}
+
+    private static final class Group {
+        volatile GroupMembership membership = GroupMembership.EMPTY;
+
+        /** The last commit of each set, the newest first. Only for queues that several sets have read. */
+        final Map<GroupQueueKey, List<Commit>> commits = new ConcurrentHashMap<>();
+
+        final Map<GroupQueueKey, Long> pulled = new ConcurrentHashMap<>();
+
+        final MemberFilterCombiner peerFilters = new MemberFilterCombiner();
+
+        /** Removes a group without members. Used on the thread of the timers. */
+        MonotonicScheduler.Handle expiry = () -> {};
+
+        Optional<MemberSet> setOf(CallContext caller) {
+            GroupMembership now = membership;
+            return now.idOf(caller.client()).flatMap(now::setOf);
+        }
+    }
+
+    private final Map<String, Group> groups = new ConcurrentHashMap<>();
+    private final MonotonicScheduler timers;
+
+    RemotingGroupRegistry(MonotonicScheduler timers) {
+        this.timers = timers;
+    }
+
+    /** Replaces the membership of a consumer group. Runs on the timer thread. */
+    void publish(String name, GroupMembership membership) {
+        Group group = groups.computeIfAbsent(name, first -> new Group());
+        group.membership = membership;
+        group.peerFilters.retain(membership);
+        group.expiry.cancel();
+        if (!membership.members().isEmpty()) {
+            return;
+        }
+        group.pulled.clear();
+        if (group.commits.isEmpty()) {
+            groups.remove(name);
+        } else {
+            // A set that restarts as a whole must not fall back to the stored offset, which may be another set's.
+            group.expiry = timers.schedule(COMMIT_RETENTION.toNanos(), () -> groups.remove(name, group));
+        }
+    }
+
+    void clear() {
+        groups.clear();
+    }
+
+    private Optional<Group> group(String name) {
+        return Optional.ofNullable(groups.get(name));
+    }
+
+    GroupMembership membership(String name) {
+        return group(name).map(group -> group.membership).orElse(GroupMembership.EMPTY);
+    }
+
+    /** Returns the names of the groups. */
+    public Set<String> names() {
+        return groups.keySet().stream()
+                .filter(name -> !membership(name).members().isEmpty())
+                .collect(Collectors.toSet());
+    }
+
+    /** Returns the user of one of the group's remoting consumers; empty if none has called this leader. */
+    public Optional<String> user(String name) {
+        return membership(name).members().stream()
+                .filter(member -> !member.isAssumed())
+                .findFirst()
+                .map(member -> ClientKey.user(member.client()));
+    }
+
+    /** Returns the topics to which the group's remoting consumers subscribe. */
+    public Set<String> topics(String name) {
+        return membership(name).topics();
+    }
+
+    /** Returns the distinct filters of the group's remoting consumers for the topic. */
+    public List<FilterSummary> filters(String name, String topic) {
+        return membership(name).members().stream()
+                .flatMap(member ->
+                        Stream.ofNullable(member.subscription().filters().get(topic)))
+                .distinct()
+                .toList();
+    }
+
+    /** Returns the setup mistakes among the group's remoting consumers. */
+    public List<MemberConflict> conflicts(String name) {
+        return MemberConflictDetector.of(membership(name));
+    }
+
+    /** Returns the settings of one consumer of the group; empty if it has no remoting consumer. */
+    public Optional<ConsumerMode> mode(String name) {
+        return membership(name).members().stream()
+                .map(RemotingGroupMember::mode)
+                .findFirst();
+    }
+
+    /** Returns the offset after the last message that was pulled from the queue; 0 if there is none. */
+    public long pulledOffset(GroupQueueKey queue) {
+        return group(queue.group()).map(group -> group.pulled.get(queue)).orElse(0L);
+    }
+
+    /** Forgets the offsets of all sets in a queue, because an operator has set the group's offset. */
+    public void reset(GroupQueueKey queue) {
+        group(queue.group()).ifPresent(group -> {
+            group.commits.remove(queue);
+            group.pulled.remove(queue);
+        });
+    }
+
+    /** Forgets the offsets of all sets in some topics, because an operator has deleted the group's offsets there. */
+    public void forget(String name, IntPredicate topicIds) {
+        group(name).ifPresent(group -> group.commits.keySet().removeIf(queue -> topicIds.test(queue.topicId())));
+    }
+
+    @Override
+    public void pulled(GroupQueueKey queue, long nextOffset) {
+        group(queue.group()).ifPresent(group -> group.pulled.put(queue, nextOffset));
+    }
+
+    @Override
+    public long commit(CallContext caller, GroupQueueKey queue, long offset) {
+        Group group = groups.get(queue.group());
+        if (group == null || (!group.membership.isDivided() && !group.commits.containsKey(queue))) {
+            return offset;
+        }
+        long nowNanos = timers.nanoTime();
+        Optional<Commit> own = group.setOf(caller).map(set -> new Commit(set, offset, nowNanos));
+        List<Commit> commits = group.commits.compute(queue, (same, before) -> {
+            List<Commit> others = retained(before == null ? List.of() : before)
+                    .filter(commit -> own.isEmpty() || !commit.set.overlaps(own.get().set))
+                    .limit(GroupMembership.SUBSCRIPTIONS_MAX)
+                    .toList();
+            return others.isEmpty() && !group.membership.isDivided()
+                    ? null
+                    : Stream.concat(own.stream(), others.stream()).toList();
+        });
+        return commits == null
+                ? offset
+                : commits.stream().mapToLong(Commit::offset).reduce(offset, Math::min);
+    }
+
+    private Stream<Commit> retained(List<Commit> commits) {
+        long nowNanos = timers.nanoTime();
+        return commits.stream().filter(commit -> nowNanos - commit.atNanos < COMMIT_RETENTION.toNanos());
+    }
+
+    @Override
+    public OptionalLong resumeOffset(CallContext caller, GroupQueueKey queue) {
+        Group group = groups.get(queue.group());
+        if (group == null) {
+            return OptionalLong.empty();
+        }
+        Optional<MemberSet> own = group.setOf(caller);
+        return retained(group.commits.getOrDefault(queue, List.of()))
+                .filter(commit -> own.filter(commit.set::overlaps).isPresent())
+                .mapToLong(Commit::offset)
+                .min();
+    }
+
+    @Override
+    public MessageFilter filterOfPull(CallContext caller, String name, String topic, MessageFilter own) {
+        Group group = groups.get(name);
+        return group == null ? own : group.peerFilters.filterOfPull(group.membership, caller.client(), topic, own);
+    }
+
+    /** Every set reads the retry topic, and clients pass all of its messages to their listener without filtering. */
+    @Override
+    public boolean isRetryOfOthers(CallContext caller, String name, StoredMessage stored) {
+        GroupMembership membership = membership(name);
+        Optional<MemberSet> own = membership.idOf(caller.client()).flatMap(membership::setOf);
+        if (!membership.isDivided() || own.isEmpty()) {
+            return false;
+        }
+        try {
+            EditableMessage message = EditableMessage.parse(stored.bytes().duplicate());
+            String topic =
+                    Namespaces.join(caller.namespace(), message.remotingProperty(RemotingProperties.RETRY_TOPIC));
+            String tag = message.tag();
+            return !own.get().mayMatch(topic, tag)
+                    && membership.sets().stream().anyMatch(set -> set.mayMatch(topic, tag));
+        } catch (IOException noRetryOfARemotingConsumer) {
+            return false;
+        }
+    }
+}

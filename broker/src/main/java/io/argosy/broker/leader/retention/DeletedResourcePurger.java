@@ -1,0 +1,80 @@
+package io.argosy.broker.leader.retention;
+
+import io.argosy.broker.leader.core.CommandProposer;
+import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.ResolveDeletion;
+import java.time.InstantSource;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Permanently removes soft-deleted topics and consumer groups after their one-day restore period. Only one thread may
+ * call {@link #check}.
+ */
+public final class DeletedResourcePurger {
+
+    private static final Logger log = LoggerFactory.getLogger(DeletedResourcePurger.class);
+
+    private static final long LOOK_MILLIS = 10_000;
+
+    /** The maximum number of topics, and of consumer groups, purged per check. */
+    private static final int ENDS_MAX = 500;
+
+    private final ReplicatedState state;
+    private final CommandProposer proposals;
+    private final BooleanSupplier active;
+    private final InstantSource clock;
+    private final AtomicInteger inFlight = new AtomicInteger();
+    private long lookedMillis;
+
+    /**
+     * Creates the purger.
+     *
+     * @param active whether this replica is the leader and would have detected a wrong clock
+     */
+    public DeletedResourcePurger(
+            ReplicatedState state, CommandProposer proposals, BooleanSupplier active, InstantSource clock) {
+        this.state = state;
+        this.proposals = proposals;
+        this.active = active;
+        this.clock = clock;
+    }
+
+    /** Purges the expired topics and groups. Runs at most once every 10 seconds, however often it is called. */
+    public void check() {
+        long now = clock.millis();
+        if (Math.abs(now - lookedMillis) < LOOK_MILLIS || inFlight.get() > 0 || !active.getAsBoolean()) {
+            return;
+        }
+        lookedMillis = now;
+        state.topics()
+                .deleted()
+                .takeWhile(topic -> topic.deletedUntilMillis() <= now)
+                .limit(ENDS_MAX)
+                .forEach(topic -> purge(
+                        "topic",
+                        topic.name(),
+                        ResolveDeletion.purgeTopic(now, topic.topicId(), topic.deletedUntilMillis())));
+        state.progress().deleted().stream()
+                .filter(group -> group.untilMillis() <= now)
+                .limit(ENDS_MAX)
+                .forEach(group -> purge(
+                        "consumer group",
+                        group.name(),
+                        ResolveDeletion.purgeGroup(now, group.groupId(), group.untilMillis())));
+    }
+
+    /** Proposes one purge. The next check retries it if it fails. */
+    private void purge(String kind, String name, Command command) {
+        inFlight.incrementAndGet();
+        proposals.propose(command, outcome -> {
+            inFlight.decrementAndGet();
+            if (outcome.isDone()) {
+                log.info("the restore period of a deleted {} has expired name={}", kind, name);
+            }
+        });
+    }
+}

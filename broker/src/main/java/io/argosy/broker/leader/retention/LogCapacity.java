@@ -1,0 +1,61 @@
+package io.argosy.broker.leader.retention;
+
+import io.argosy.raft.storage.Disk;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+
+/**
+ * Determines the maximum size of the log. It is queried on every retention check, because other files also use the
+ * disk.
+ */
+@FunctionalInterface
+public interface LogCapacity {
+
+    /**
+     * The share of the free disk space that the log may use. The rest is left for the state store and other users of
+     * the disk.
+     */
+    double FREE_SHARE = 0.9;
+
+    /**
+     * Returns the size in bytes at which the log counts as full.
+     *
+     * @param logBytes the current size of the log
+     * @param spareBytes the size of trimmed files whose space can be reclaimed
+     */
+    long logBytesMax(long logBytes, long spareBytes);
+
+    /** Describes for operators what limits the log, and how to raise the limit. */
+    default String limit() {
+        return "disk full: free space where this replica runs, or raise its raft.maxBytes";
+    }
+
+    static LogCapacity fixed(long logBytesMax) {
+        return new LogCapacity() {
+            @Override
+            public long logBytesMax(long logBytes, long spareBytes) {
+                return logBytesMax;
+            }
+
+            @Override
+            public String limit() {
+                return "log full: it is limited to " + logBytesMax + " bytes; raise raft.maxBytes";
+            }
+        };
+    }
+
+    /**
+     * Returns a capacity of the current log size plus 90% of the current free space. Replicas that share a disk leave
+     * each other space, because each sees the free space shrink.
+     */
+    static LogCapacity freeSpace(Disk disk, Path folder) {
+        return (logBytes, spareBytes) -> {
+            try {
+                return logBytes + (long) (FREE_SHARE * (disk.usableBytes(folder) + spareBytes));
+            } catch (IOException e) {
+                throw new UncheckedIOException("cannot determine the free space of " + folder, e);
+            }
+        };
+    }
+}

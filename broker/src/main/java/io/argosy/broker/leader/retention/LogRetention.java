@@ -1,0 +1,403 @@
+package io.argosy.broker.leader.retention;
+
+import io.argosy.broker.leader.core.CommandProposer;
+import io.argosy.broker.leader.publish.WriteGate;
+import io.argosy.broker.log.MessageLog;
+import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.TrimLog;
+import io.argosy.broker.state.queue.QueueIndex;
+import io.argosy.broker.state.store.BrokerStateMachine;
+import io.argosy.broker.state.topic.TopicTable;
+import io.argosy.broker.state.topic.TopicTable.RetentionRange;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.raft.EntryType;
+import io.argosy.raft.LogEntry;
+import io.argosy.raft.RaftNode;
+import io.argosy.raft.RaftNode.CorruptEntryException;
+import io.argosy.raft.RaftNode.TrimmedException;
+import io.argosy.raft.RaftStatus;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Enforces retention by age and by log size. The leader proposes trims, so that all replicas hide the same messages
+ * (D11), and each replica then deletes its own segment files. {@link #check} runs every few seconds and whenever
+ * {@link #isCheckDueAfter} returns true, on one thread that may block on disk I/O. Other methods are callable from any
+ * thread unless noted.
+ *
+ * <p>The log deletes whole segments, and segment boundaries differ between replicas. A trim by size therefore covers
+ * one extra segment.
+ */
+public final class LogRetention implements WriteGate {
+
+    private static final Logger log = LoggerFactory.getLogger(LogRetention.class);
+
+    /** A trim by size shrinks the log to this far below the threshold that triggered it. */
+    private static final double MARGIN = 0.05;
+
+    private static final double MARGIN_HARD = 0.25;
+
+    /**
+     * The largest share of the log that one trim deletes. If another program filled the disk, it may free that space
+     * again.
+     */
+    private static final double ONE_TRIM_MAX = 0.5;
+
+    /** Writes resume only this far below the rejection threshold, to avoid flapping. */
+    private static final double REOPEN_MARGIN = 0.02;
+
+    /**
+     * The limit on pending messages rewritten before one trim, as a share of the maximum log size. It bounds log growth
+     * before segments are deleted.
+     */
+    private static final double KEPT_SHARE_MAX = 0.04;
+
+    private static final long KEPT_BYTES_MAX = 256L << 20;
+
+    /** The log grows by at most this share of its maximum between two checks, whatever the write rate. */
+    private static final double CHECK_SHARE = 0.01;
+
+    private static final int PROBE_BYTES = 64 << 10;
+
+    private final RaftNode raft;
+    private final MessageLog messageLog;
+    private final CommandProposer proposals;
+    private final BrokerStateMachine machine;
+    private final QueueIndex queues;
+    private final TopicTable topics;
+    private final TrimBlockerFinder holds;
+    private final UnackedMessageFinder attempted;
+    private final PreTrimHook lastChance;
+    private final PendingMessageMover keeping;
+    private final UnreadDeletionMonitor deletedUnread;
+    private final RetentionConfig config;
+    private final InstantSource clock;
+
+    private volatile Optional<String> closed = Optional.empty();
+    private volatile List<FullTopic> full = List.of();
+    private volatile boolean proposing;
+    /**
+     * Whether the last trim stopped early at pending messages. If so, the next check continues without waiting for the
+     * age interval.
+     */
+    private volatile boolean stoppedShort;
+
+    /** {@link #CHECK_SHARE} in bytes; 0 until the first check has determined the maximum. */
+    private volatile long checkBytes;
+
+    // Applier thread only.
+    private long uncheckedBytes;
+    private long seenTrimIndex;
+
+    private boolean shortOfSpace;
+    private boolean dropping;
+    private long droppedUpTo;
+    private long nextAgeCheckMillis;
+
+    /**
+     * Creates the retention logic of one replica.
+     *
+     * @param refusing the topics that reject new messages instead of deleting unread ones
+     * @param expired tests whether a consumer group is unused, so that no topic retains messages for it
+     * @param lastChance saves the unacknowledged messages that a trim would delete
+     * @param keeping saves the pending messages that a trim would delete
+     */
+    public LogRetention(
+            RaftNode raft,
+            MessageLog messageLog,
+            ReplicatedState state,
+            CommandProposer proposals,
+            Supplier<List<TopicView>> refusing,
+            Predicate<String> expired,
+            UnreadDeletionMonitor deletedUnread,
+            PreTrimHook lastChance,
+            PendingMessageMover keeping,
+            RetentionConfig config,
+            InstantSource clock) {
+        this.raft = raft;
+        this.messageLog = messageLog;
+        this.proposals = proposals;
+        this.machine = state.machine();
+        this.queues = state.queues();
+        this.topics = state.topics();
+        this.holds = new TrimBlockerFinder(state.progress(), queues, refusing, expired);
+        this.attempted = new UnackedMessageFinder(state.progress(), queues);
+        this.lastChance = lastChance;
+        this.keeping = keeping;
+        this.deletedUnread = deletedUnread;
+        this.config = config;
+        this.clock = clock;
+    }
+
+    @Override
+    public Optional<String> closed() {
+        return closed.map(reason -> full.stream()
+                .findFirst()
+                .map(inTheWay -> reason + "; " + inTheWay.reason())
+                .orElse(reason));
+    }
+
+    @Override
+    public Optional<String> closed(TopicView topic) {
+        List<FullTopic> now = full;
+        return now.isEmpty()
+                ? Optional.empty()
+                : now.stream()
+                        .filter(each -> each.topic().topicId() == topic.topicId())
+                        .map(FullTopic::reason)
+                        .findFirst();
+    }
+
+    /** Returns the topics that currently reject new messages. Only the leader knows them. Callable from any thread. */
+    public List<FullTopic> fullTopics() {
+        return full;
+    }
+
+    /**
+     * Counts applied entries and returns whether a check is due: the log has grown by 1% of its maximum, or a trim was
+     * applied and its segments can be deleted. Runs on the applier thread.
+     */
+    public boolean isCheckDueAfter(List<LogEntry> applied) {
+        for (LogEntry entry : applied) {
+            uncheckedBytes += entry.frameBytes();
+        }
+        long trimIndex = queues.trimIndex();
+        if (uncheckedBytes < checkBytes && trimIndex == seenTrimIndex) {
+            return false;
+        }
+        uncheckedBytes = 0;
+        seenTrimIndex = trimIndex;
+        return true;
+    }
+
+    /**
+     * Checks the log's size and age, deletes trimmed segments and, on the leader, proposes the next trim. Call it from
+     * one thread.
+     */
+    public void check() {
+        RaftStatus status = raft.status();
+        long logBytesMax = Math.max(1, config.room().logBytesMax(status.logBytes(), status.spareBytes()));
+        double share = (double) status.logBytes() / logBytesMax;
+        checkBytes = (long) (CHECK_SHARE * logBytesMax);
+        shortOfSpace = share >= config.trimShare();
+        watch(status, share, logBytesMax);
+        dropping = dropTrimmed(status, share);
+        if (!status.leading() || !shortOfSpace) {
+            full(List.of());
+        }
+        if (status.leading() && !proposing && !dropping) {
+            proposeTrim(status, share, logBytesMax);
+        }
+        deletedUnread.scan(status.leading());
+    }
+
+    /**
+     * Runs the leader's age check now, unless one has run since the given time. Call it on the thread of
+     * {@link #check}.
+     *
+     * @return whether all messages that had expired at that time are deleted
+     */
+    public boolean deleteWhatIsOld(Instant time) {
+        long wantedMillis = time.plus(config.ageInterval()).toEpochMilli();
+        if (nextAgeCheckMillis < wantedMillis) {
+            nextAgeCheckMillis = 0;
+            check();
+        }
+        return nextAgeCheckMillis >= wantedMillis && !proposing;
+    }
+
+    /**
+     * Returns whether the log was above the trim threshold at the last {@link #check}, so the next check should run
+     * soon. Call it on that method's thread.
+     */
+    public boolean isShortOfSpace() {
+        return shortOfSpace;
+    }
+
+    /**
+     * Returns whether the last {@link #check} requested segment deletion, whose result only the next check sees. Call
+     * it on that method's thread.
+     */
+    public boolean isDeletingSegments() {
+        return dropping;
+    }
+
+    private void watch(RaftStatus status, double share, long logBytesMax) {
+        if (closed.isEmpty() && share >= config.rejectShare()) {
+            closed = Optional.of(config.room().limit() + ". The log has " + status.logBytes() + " bytes; at "
+                    + (long) (config.rejectShare() * logBytesMax) + ", messages to all topics are rejected");
+            raft.setRejectsWrites(true);
+            log.error("messages are rejected, the log is full bytes={} max={}", status.logBytes(), logBytesMax);
+        } else if (closed.isPresent() && share < config.rejectShare() - REOPEN_MARGIN) {
+            closed = Optional.empty();
+            raft.setRejectsWrites(false);
+            log.info("messages are accepted again bytes={} max={}", status.logBytes(), logBytesMax);
+        }
+    }
+
+    /**
+     * Deletes the segments below both the committed trim index and the flushed state. If space is short, flushes the
+     * state first.
+     *
+     * @return whether the deletion point advanced; only the next check sees the freed space
+     */
+    private boolean dropTrimmed(RaftStatus status, double share) {
+        long trimIndex = queues.trimIndex();
+        if (status.firstIndex() > trimIndex) {
+            return false;
+        }
+        if (share >= config.trimShare() && machine.durableAppliedIndex() < trimIndex) {
+            machine.flush();
+        }
+        long upTo = Math.min(trimIndex, machine.durableAppliedIndex());
+        raft.trim(upTo);
+        boolean more = upTo > droppedUpTo;
+        droppedUpTo = upTo;
+        return more;
+    }
+
+    private void proposeTrim(RaftStatus status, double share, long logBytesMax) {
+        long now = clock.millis();
+        boolean ageIsDue = now >= nextAgeCheckMillis;
+        long bySize = share >= config.trimShare() ? withoutUnread(bySize(status, share, logBytesMax)) : 0;
+        long byAge = ageIsDue || stoppedShort ? byAge(status, now) : 0;
+        stoppedShort = false;
+        // A replica that needs trimmed entries gets a snapshot, so a slow follower does not block trimming.
+        long bounded = Math.min(Math.max(bySize, byAge), status.appliedIndex());
+        if (ageIsDue) {
+            nextAgeCheckMillis = now + config.ageInterval().toMillis();
+        }
+        // Topics with a shorter retention expire messages by the trim's timestamp, even if the trim index does not
+        // advance.
+        boolean floorsMove = ageIsDue
+                && topics.retentions(now)
+                        .filter(range -> !range.shortest().equals(range.longest()))
+                        .isPresent();
+        if (bounded > queues.trimIndex()) {
+            proposing = true;
+            long keptBytesMax = Math.min(KEPT_BYTES_MAX, (long) (KEPT_SHARE_MAX * logBytesMax));
+            keeping.keep(queues.trimIndex() + 1, bounded, keptBytesMax, upToIndex -> {
+                stoppedShort = upToIndex < bounded;
+                if (upToIndex > queues.trimIndex() || floorsMove) {
+                    propose(now, upToIndex, share);
+                } else {
+                    proposing = false;
+                }
+            });
+        } else if (floorsMove) {
+            propose(now, queues.trimIndex(), share);
+        }
+    }
+
+    private long bySize(RaftStatus status, double share, long logBytesMax) {
+        long segmentBytes = config.segmentBytes();
+        if (status.logBytes() <= segmentBytes) {
+            return 0; // The active segment is never deleted, so a trim would free nothing.
+        }
+        double down =
+                share >= config.trimHardShare() ? config.trimHardShare() - MARGIN_HARD : config.trimShare() - MARGIN;
+        long excessBytes = status.logBytes() - (long) (down * logBytesMax);
+        long oneTrimMax = Math.max((long) (ONE_TRIM_MAX * status.logBytes()), segmentBytes);
+        long index = messageLog.trimIndexToFree(Math.min(excessBytes + segmentBytes, oneTrimMax));
+        // If the previous trim dropped its segments in the meantime, the excess would be deleted a second time.
+        return raft.status().logBytes() < status.logBytes() ? 0 : index;
+    }
+
+    /** Lowers the trim index to protect the unread messages that topics retain, and marks those topics as full. */
+    private long withoutUnread(long upToIndex) {
+        List<FullTopic> inTheWay = holds.upTo(upToIndex);
+        full(inTheWay);
+        return inTheWay.isEmpty()
+                ? upToIndex
+                : Math.min(upToIndex, inTheWay.get(0).logIndex() - 1);
+    }
+
+    private void full(List<FullTopic> now) {
+        List<FullTopic> before = full;
+        full = now;
+        now.stream().filter(topic -> !isAmong(before, topic)).forEach(topic -> log.warn("{}", topic.reason()));
+        before.stream()
+                .filter(topic -> !isAmong(now, topic))
+                .forEach(topic -> log.info(
+                        "the topic accepts messages again topic={}",
+                        topic.topic().name()));
+    }
+
+    private static boolean isAmong(List<FullTopic> topics, FullTopic topic) {
+        return topics.stream()
+                .anyMatch(each -> each.topic().topicId() == topic.topic().topicId());
+    }
+
+    private void propose(long nowMillis, long upToIndex, double share) {
+        proposing = true;
+        // Saved messages also use log space. Stop saving when the log is full: the reserve is for acknowledgements and
+        // the trim.
+        lastChance.beforeTrim(
+                attempted.deletedBy(upToIndex, nowMillis),
+                () -> closed.isPresent(),
+                () -> trim(nowMillis, upToIndex, share));
+    }
+
+    private void trim(long nowMillis, long upToIndex, double share) {
+        proposals.propose(new TrimLog(nowMillis, upToIndex), outcome -> {
+            proposing = false;
+            if (outcome.isDone()) {
+                log.info("trimmed the log upToIndex={} share={}", upToIndex, share);
+            } else {
+                log.warn("log was not trimmed, retrying at the next check upToIndex={} result={}", upToIndex, outcome);
+            }
+        });
+    }
+
+    // Retention by age.
+
+    /**
+     * Returns the last index up to which all entries are older than the longest topic retention, or 0 if there is none.
+     */
+    private long byAge(RaftStatus status, long nowMillis) {
+        Optional<RetentionRange> range = topics.retentions(nowMillis);
+        if (range.isEmpty()) {
+            return 0;
+        }
+        long cutoffMillis = nowMillis - range.get().longest().toMillis();
+        long low = Math.max(status.firstIndex(), queues.trimIndex() + 1);
+        long high = status.appliedIndex() + 1;
+        try {
+            // Binary search, as timestamps are nearly monotonic: entries below low are expired, and the entry at high
+            // is not.
+            long first = low;
+            while (low < high) {
+                long middle = low == first ? low : low + (high - low) / 2;
+                OptionalLong time = timeAt(middle, high);
+                if (time.isPresent() && time.getAsLong() < cutoffMillis) {
+                    low = middle + 1;
+                } else {
+                    high = middle;
+                }
+            }
+            return low == first ? 0 : low - 1;
+        } catch (CorruptEntryException | TrimmedException e) {
+            log.warn("cannot trim the log by age because an entry cannot be read cause={}", e.getMessage());
+            return 0;
+        }
+    }
+
+    /** Returns the timestamp of the first command in [index, endIndex), or empty if one probe read finds none. */
+    private OptionalLong timeAt(long index, long endIndex) {
+        List<LogEntry> entries = messageLog.readBlocking(index, PROBE_BYTES);
+        for (LogEntry entry : entries) {
+            if (entry.index() < endIndex && entry.type() == EntryType.COMMAND) {
+                return OptionalLong.of(Command.timestampMillisOf(entry.payload()));
+            }
+        }
+        return OptionalLong.empty();
+    }
+}

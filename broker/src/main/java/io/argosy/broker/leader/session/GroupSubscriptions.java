@@ -1,0 +1,40 @@
+package io.argosy.broker.leader.session;
+
+import io.argosy.broker.leader.session.TopicListPool.TopicList;
+import java.util.HashSet;
+import java.util.Set;
+
+/** A snapshot of the subscriptions that the live consumers of one group have announced. */
+public final class GroupSubscriptions {
+
+    /** The distinct topic lists. Consumers of one application share a list. */
+    private final Set<TopicList> lists = new HashSet<>();
+
+    private boolean incomplete;
+
+    void add(TopicList list) {
+        lists.add(list);
+        // A pull consumer may assign its own queues without subscribing.
+        incomplete |= list.filters().isEmpty();
+    }
+
+    void addUnknown() {
+        incomplete = true;
+    }
+
+    /** Returns whether a consumer has subscribed to the topic. */
+    public boolean reads(String topic) {
+        return lists.stream().anyMatch(list -> list.filters().containsKey(topic));
+    }
+
+    /** Returns whether a consumer has subscribed to the topic, or has unknown subscriptions. */
+    public boolean mayRead(String topic) {
+        return incomplete || reads(topic);
+    }
+
+    public boolean hasInvalidFilter() {
+        return lists.stream()
+                .flatMap(list -> list.filters().values().stream())
+                .anyMatch(shared -> shared.filter().isEmpty());
+    }
+}

@@ -1,0 +1,17 @@
+package io.argosy.broker.leader.session;
+
+import io.argosy.proto.v1.ClientReport;
+import io.argosy.proto.v1.ProducerQuestion;
+import java.util.List;
+import java.util.function.Consumer;
+
+/** Supplies the transaction status checks that replicas send to their connected producers. */
+public interface TransactionCheckSource {
+
+    /**
+     * Selects the next checks for the replica that sent the report; none if this replica is not the leader.
+     *
+     * @param answer called on any thread
+     */
+    void next(ClientReport report, Consumer<List<ProducerQuestion>> answer);
+}

@@ -1,0 +1,249 @@
+package io.argosy.broker.leader.share;
+
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.CallContext;
+import io.argosy.broker.api.Completion;
+import io.argosy.broker.api.ErrorCode;
+import io.argosy.broker.api.PendingRequest;
+import io.argosy.broker.api.QueueAssignments;
+import io.argosy.broker.leader.core.Leadership;
+import io.argosy.broker.leader.core.MonotonicScheduler;
+import io.argosy.broker.leader.core.TopicAccessChecker;
+import io.argosy.broker.leader.core.TopicAccessChecker.Use;
+import io.argosy.broker.state.topic.TopicCatalog;
+import io.argosy.broker.state.topic.TopicView;
+import java.time.Duration;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BiPredicate;
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+
+/**
+ * Coordinates queue assignment on the leader, with one {@link QueueRebalancer} per consumer group and topic. The state is in
+ * memory and ends with the term; members report their queues to the next leader. Everything except {@link #assign} runs
+ * on the timer thread.
+ *
+ * <p>A topic that does not exist has no queues, so its consumers wait until it is created.
+ *
+ * <p>A new leader waits for the members of earlier leaders to report. It need not wait for a topic or consumer group
+ * that was created in its own term, because a group is committed to the log before it is assigned queues.
+ */
+public final class QueueAssignmentCoordinator implements QueueAssignments {
+
+    /** Maximum number of members per consumer group and topic. Most additional members would get no queue. */
+    static final int READERS_MAX = 1_000;
+
+    /** Maximum number of members of all consumer groups together. Each takes about 1 KB. */
+    static final int READERS_OF_ALL_MAX = 10_000;
+
+    private static final int MEMBER_CHARS_MAX = 1_024;
+
+    private static final long ANSWER_MARGIN_NANOS = Duration.ofMillis(500).toNanos();
+
+    /**
+     * Access to the replicated consumer groups.
+     *
+     * @param hasAllSharers whether earlier leaders also assigned queues only to groups that are in the log
+     */
+    public record ConsumerGroupAccess(
+            Supplier<List<String>> names, BooleanSupplier hasAllSharers, GroupCreator creation) {}
+
+    /** Creates a consumer group unless it exists. */
+    public interface GroupCreator {
+
+        /** Runs the action on any thread once the group exists, or fails the request if it cannot be created. */
+        void withGroup(String group, PendingRequest completion, Runnable action);
+    }
+
+    private record GroupTopicName(String group, String topic) {}
+
+    private final TopicCatalog topics;
+    private final ConsumerGroupAccess groups;
+    private final TopicAccessChecker uses;
+    private final Leadership leadership;
+    private final MonotonicScheduler timers;
+    private final int readersOfAllMax;
+
+    private final Map<GroupTopicName, QueueRebalancer> rebalancers = new HashMap<>();
+    private boolean leading;
+    private long term;
+    /** Tests whether live members of a group may own queues of a topic that an earlier leader assigned. */
+    private BiPredicate<String, TopicView> sharedBefore = (group, topic) -> false;
+
+    public QueueAssignmentCoordinator(
+            TopicCatalog topics,
+            ConsumerGroupAccess groups,
+            TopicAccessChecker uses,
+            Leadership leadership,
+            MonotonicScheduler timers) {
+        this(topics, groups, uses, leadership, timers, READERS_OF_ALL_MAX);
+    }
+
+    QueueAssignmentCoordinator(
+            TopicCatalog topics,
+            ConsumerGroupAccess groups,
+            TopicAccessChecker uses,
+            Leadership leadership,
+            MonotonicScheduler timers,
+            int readersOfAllMax) {
+        this.readersOfAllMax = readersOfAllMax;
+        this.topics = topics;
+        this.groups = groups;
+        this.uses = uses;
+        this.leadership = leadership;
+        this.timers = timers;
+        leadership.onChange(() -> soon(this::followLeadership));
+        topics.onChange(change -> soon(() -> changed(nameOf(change))));
+    }
+
+    private static String nameOf(TopicCatalog.Change change) {
+        if (change instanceof TopicCatalog.Change.Deleted deleted) {
+            return deleted.name();
+        }
+        return change instanceof TopicCatalog.Change.Created created
+                ? created.topic().name()
+                : ((TopicCatalog.Change.Altered) change).topic().name();
+    }
+
+    private void soon(Runnable action) {
+        MonotonicScheduler.Handle unused = timers.schedule(0, action);
+    }
+
+    @Override
+    public void assign(CallContext context, AssignmentRequest asked, Completion<BitSet> completion) {
+        uses.group(context, asked.group());
+        uses.find(context, Use.READ, asked.topic());
+        if (asked.member().isBlank() || asked.member().length() > MEMBER_CHARS_MAX) {
+            throw new BrokerError(
+                    ErrorCode.BAD_REQUEST, "the member needs a name of 1 to " + MEMBER_CHARS_MAX + " characters");
+        }
+        Runnable serve = () -> soon(() -> serve(context, asked, completion));
+        if (asked.leaving()) {
+            serve.run();
+        } else {
+            groups.creation.withGroup(asked.group(), completion, serve);
+        }
+    }
+
+    private void serve(CallContext context, AssignmentRequest asked, Completion<BitSet> completion) {
+        followLeadership();
+        GroupTopicName key = new GroupTopicName(asked.group(), asked.topic());
+        if (!leading) {
+            completion.notLeader();
+        } else if (asked.leaving()) {
+            Optional.ofNullable(rebalancers.get(key))
+                    .ifPresent(sharing -> sharing.leave(asked.member(), asked.sequence()));
+            completion.complete(new BitSet());
+        } else {
+            ask(context, key, asked, completion);
+        }
+    }
+
+    private void ask(CallContext context, GroupTopicName key, AssignmentRequest asked, Completion<BitSet> completion) {
+        Optional<TopicView> topic = topics.topic(key.topic);
+        QueueRebalancer known = rebalancers.get(key);
+        String user = context.identity().user();
+        if (known == null || !known.has(asked.member())) {
+            Optional<String> full = limitError(key, user, known == null ? 0 : known.size());
+            if (full.isPresent()) {
+                completion.reject(ErrorCode.TOO_MANY_REQUESTS, full.get());
+                return;
+            }
+        }
+        QueueRebalancer sharing = known == null ? begin(key, topic) : known;
+        int queueCount = topic.map(TopicView::queueCount).orElse(0);
+        BitSet held = new BitSet();
+        asked.held().stream().filter(queue -> queue >= 0 && queue < queueCount).forEach(held::set);
+
+        sharing.poll(
+                new QueueRebalancer.MemberRequest(
+                        asked.member(), user, asked.sequence(), asked.strategy(), held, wait(context, asked)),
+                completion);
+        completion.onCancel(() -> soon(() -> sharing.forget(completion)));
+    }
+
+    private Optional<String> limitError(GroupTopicName key, String user, int readers) {
+        if (readers >= READERS_MAX) {
+            return Optional.of("group " + key.group + " has " + READERS_MAX + " consumers in topic " + key.topic
+                    + " already, which is the limit: close some");
+        }
+        int all = rebalancers.values().stream().mapToInt(QueueRebalancer::size).sum();
+        int free = readersOfAllMax - all;
+        if (free <= 0) {
+            return Optional.of("the broker group has " + readersOfAllMax
+                    + " consumers that share topics already, which is the limit: close some");
+        }
+        // Once half of the slots are used, a user may not hold more slots than remain free.
+        if (!user.isEmpty()
+                && all >= free
+                && rebalancers.values().stream()
+                                .mapToInt(sharing -> sharing.sizeOf(user))
+                                .sum()
+                        >= free) {
+            return Optional.of("user '" + user + "' has used up its share of the " + readersOfAllMax
+                    + " consumers that can share topics in this broker group: close some");
+        }
+        return Optional.empty();
+    }
+
+    private QueueRebalancer begin(GroupTopicName key, Optional<TopicView> topic) {
+        boolean settled = topic.map(view -> !sharedBefore.test(key.group, view)).orElse(true);
+        QueueRebalancer sharing = new QueueRebalancer(
+                timers, topic.map(TopicView::queueCount).orElse(0), settled, () -> rebalancers.remove(key));
+        rebalancers.put(key, sharing);
+        return sharing;
+    }
+
+    /** Returns how long the request may wait, so that the response is sent before its deadline. */
+    private Duration wait(CallContext context, AssignmentRequest asked) {
+        long leftNanos = context.deadlineNanos() - timers.nanoTime() - ANSWER_MARGIN_NANOS;
+        long askedNanos = asked.waitMax().toNanos();
+        return Duration.ofNanos(Math.max(
+                0, Math.min(leftNanos, Math.min(askedNanos, QueueRebalancer.WAIT_MAX.toNanos()))));
+    }
+
+    private void changed(String topic) {
+        int queueCount = topics.topic(topic).map(TopicView::queueCount).orElse(0);
+        List.copyOf(rebalancers.entrySet()).stream()
+                .filter(entry -> entry.getKey().topic.equals(topic))
+                .forEach(entry -> entry.getValue().resize(queueCount));
+    }
+
+    private void followLeadership() {
+        Leadership.View view = leadership.view();
+        if (view.self() == leading && (!leading || view.term() == term)) {
+            return;
+        }
+        rebalancers.values().forEach(QueueRebalancer::end);
+        rebalancers.clear();
+        leading = view.self();
+        term = view.term();
+        if (leading) {
+            Set<Integer> topicIds =
+                    topics.all().stream().map(TopicView::topicId).collect(Collectors.toSet());
+            Predicate<String> wasThere =
+                    groups.hasAllSharers.getAsBoolean() ? Set.copyOf(groups.names.get())::contains : any -> true;
+            sharedBefore = (group, topic) -> topicIds.contains(topic.topicId()) && wasThere.test(group);
+            MonotonicScheduler.Handle unused = timers.schedule(
+                    QueueRebalancer.WAIT_MAX
+                            .plus(QueueRebalancer.SESSION_TIMEOUT)
+                            .toNanos(),
+                    () -> settle(view.term()));
+        }
+    }
+
+    /** Ends the wait for members of earlier leaders, which have either reported or timed out by now. */
+    private void settle(long since) {
+        if (leading && term == since) {
+            sharedBefore = (group, topic) -> false;
+            rebalancers.values().forEach(QueueRebalancer::settle);
+        }
+    }
+}

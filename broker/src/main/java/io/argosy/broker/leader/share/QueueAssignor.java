@@ -1,0 +1,97 @@
+package io.argosy.broker.leader.share;
+
+import io.argosy.broker.api.QueueAssignments.Strategy;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+
+/**
+ * Assigns the queues of a topic to the members of a consumer group. The result is deterministic, every queue has one
+ * owner, and the members' queue counts differ by at most one.
+ */
+final class QueueAssignor {
+
+    private QueueAssignor() {}
+
+    /**
+     * @param held the queues that each member currently owns; the sets must be disjoint
+     * @return the queues assigned to each member
+     */
+    static Map<String, BitSet> of(Strategy strategy, int queueCount, SortedMap<String, BitSet> held) {
+        if (held.isEmpty()) {
+            return Map.of();
+        }
+        return switch (strategy) {
+            case EVEN -> roundRobin(queueCount, List.copyOf(held.keySet()));
+            case RANGE -> ranges(queueCount, List.copyOf(held.keySet()));
+            case STICKY -> sticky(queueCount, held);
+        };
+    }
+
+    private static Map<String, BitSet> roundRobin(int queueCount, List<String> members) {
+        Map<String, BitSet> result = new HashMap<>();
+        members.forEach(member -> result.put(member, new BitSet(queueCount)));
+        for (int queue = 0; queue < queueCount; queue++) {
+            result.computeIfAbsent(members.get(queue % members.size()), member -> new BitSet())
+                    .set(queue);
+        }
+        return result;
+    }
+
+    private static Map<String, BitSet> ranges(int queueCount, List<String> members) {
+        Map<String, BitSet> result = new HashMap<>();
+        int next = 0;
+        for (int i = 0; i < members.size(); i++) {
+            BitSet queues = new BitSet(queueCount);
+            int end = next + share(queueCount, members.size(), i);
+            queues.set(next, end);
+            result.put(members.get(i), queues);
+            next = end;
+        }
+        return result;
+    }
+
+    /** Moves as few queues as possible. The members that own the most queues get the larger shares. */
+    private static Map<String, BitSet> sticky(int queueCount, SortedMap<String, BitSet> held) {
+        List<String> members = new ArrayList<>(held.keySet());
+        // The sort is stable, so ties stay in name order.
+        members.sort(Comparator.comparingInt(member -> -count(held, member)));
+        Map<String, BitSet> result = new HashMap<>();
+        BitSet free = new BitSet(queueCount);
+        free.set(0, queueCount);
+        for (int i = 0; i < members.size(); i++) {
+            BitSet kept =
+                    lowest(held.getOrDefault(members.get(i), new BitSet()), free, share(queueCount, members.size(), i));
+            free.andNot(kept);
+            result.put(members.get(i), kept);
+        }
+        int next = free.nextSetBit(0);
+        for (int i = 0; i < members.size(); i++) {
+            BitSet queues = result.computeIfAbsent(members.get(i), member -> new BitSet());
+            for (int lacking = share(queueCount, members.size(), i) - queues.cardinality(); lacking > 0; lacking--) {
+                queues.set(next);
+                next = free.nextSetBit(next + 1);
+            }
+        }
+        return result;
+    }
+
+    private static int count(SortedMap<String, BitSet> held, String member) {
+        return held.getOrDefault(member, new BitSet()).cardinality();
+    }
+
+    /** Returns the number of queues for the member at this index. The first members get the remainder. */
+    private static int share(int queueCount, int members, int place) {
+        return queueCount / members + (place < queueCount % members ? 1 : 0);
+    }
+
+    private static BitSet lowest(BitSet from, BitSet allowed, int countMax) {
+        BitSet result = new BitSet();
+        from.stream().filter(allowed::get).limit(countMax).forEach(result::set);
+        return result;
+    }
+}

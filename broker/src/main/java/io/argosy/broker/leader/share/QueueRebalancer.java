@@ -1,0 +1,235 @@
+package io.argosy.broker.leader.share;
+
+import io.argosy.broker.api.Completion;
+import io.argosy.broker.api.QueueAssignments.Strategy;
+import io.argosy.broker.leader.core.MonotonicScheduler;
+import java.time.Duration;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * Rebalances the queues of one topic among the members of one consumer group. Runs on the timer thread.
+ *
+ * <p>A queue is reassigned in two steps. Its owner is told to release it, and confirms this by polling without it. Only
+ * then does another member get the queue. An unresponsive member loses its queues after {@link #SESSION_TIMEOUT}, and stops
+ * reading them on its own before that.
+ *
+ * <p>A new leader does not know the queues of members that have not polled yet. Until all queues are accounted for or
+ * those members have timed out, every member keeps its queues and none is assigned.
+ */
+final class QueueRebalancer {
+
+    /** Maximum time that a request waits for a change of the assignment. */
+    static final Duration WAIT_MAX = Duration.ofSeconds(2);
+
+    /** The session timeout of a member, measured from the end of its last request's waiting time. */
+    static final Duration SESSION_TIMEOUT = Duration.ofSeconds(8);
+
+    /**
+     * A member's request for its assignment.
+     *
+     * @param user the member's user; empty if it has no access key
+     * @param sequence a number that increases with each request of the member
+     * @param held the queues that the member currently reads
+     */
+    record MemberRequest(String member, String user, long sequence, Strategy strategy, BitSet held, Duration maxWait) {}
+
+    private static final class Member {
+        private String user = "";
+        private long sequence;
+        private Strategy strategy = Strategy.STICKY;
+        /** The queues that the member reported in its last request. */
+        private BitSet reported = new BitSet();
+        /**
+         * The queues that the member may be reading, including those granted since its last request and those not yet
+         * released.
+         */
+        private BitSet reads = new BitSet();
+
+        private Optional<Completion<BitSet>> waiting = Optional.empty();
+        private MonotonicScheduler.Handle pollTimer = () -> {};
+        private MonotonicScheduler.Handle sessionTimer = () -> {};
+
+        private void stopTimers() {
+            pollTimer.cancel();
+            sessionTimer.cancel();
+        }
+    }
+
+    private final MonotonicScheduler timers;
+    private final Runnable whenEmpty;
+    private final SortedMap<String, Member> members = new TreeMap<>();
+    private int queueCount;
+    /** Whether all members that own a queue are known. */
+    private boolean settled;
+
+    private Map<String, BitSet> plan = Map.of();
+
+    /**
+     * @param settled whether it is certain that no member has a queue from an earlier leader
+     * @param whenEmpty runs when the last member has left
+     */
+    QueueRebalancer(MonotonicScheduler timers, int queueCount, boolean settled, Runnable whenEmpty) {
+        this.timers = timers;
+        this.queueCount = queueCount;
+        this.settled = settled;
+        this.whenEmpty = whenEmpty;
+    }
+
+    int size() {
+        return members.size();
+    }
+
+    /** Returns the number of members that belong to the user. */
+    int sizeOf(String user) {
+        return (int) members.values().stream()
+                .filter(member -> member.user.equals(user))
+                .count();
+    }
+
+    boolean has(String member) {
+        return members.containsKey(member);
+    }
+
+    void poll(MemberRequest question, Completion<BitSet> answer) {
+        boolean joins = !members.containsKey(question.member);
+        Member member = members.computeIfAbsent(question.member, name -> new Member());
+        if (question.sequence < member.sequence) {
+            answer.complete(question.held);
+            return;
+        }
+        respond(member, member.reported);
+        member.stopTimers();
+        member.user = question.user;
+        member.sequence = question.sequence;
+        member.reported = question.held;
+        member.waiting = Optional.of(answer);
+        member.pollTimer = timers.schedule(question.maxWait.toNanos(), () -> respond(member, member.reported));
+        member.sessionTimer = timers.schedule(
+                question.maxWait.plus(SESSION_TIMEOUT).toNanos(), () -> leave(question.member, question.sequence));
+
+        BitSet reads = (BitSet) question.held.clone();
+        members.values().stream().filter(other -> other != member).forEach(other -> reads.andNot(other.reads));
+        boolean putDown = !member.reads.equals(reads);
+        boolean planned = settled && !joins && member.strategy == question.strategy;
+        member.strategy = question.strategy;
+        member.reads = reads;
+        if (!planned) {
+            plan();
+        } else if (putDown) {
+            updateAll();
+        } else {
+            update(question.member, member, taken());
+        }
+    }
+
+    /** Removes a member and releases its queues. A request that is older than the member's last one is ignored. */
+    void leave(String name, long sequence) {
+        Member member = members.get(name);
+        if (member == null || sequence < member.sequence) {
+            return;
+        }
+        members.remove(name);
+        member.stopTimers();
+        respond(member, new BitSet());
+        if (members.isEmpty()) {
+            whenEmpty.run();
+        } else {
+            plan();
+        }
+    }
+
+    /** Drops a canceled request, so that no queue is granted in a response that the member would never get. */
+    void forget(Completion<BitSet> answer) {
+        members.values().stream()
+                .filter(member -> member.waiting.filter(answer::equals).isPresent())
+                .forEach(member -> {
+                    member.waiting = Optional.empty();
+                    member.pollTimer.cancel();
+                });
+    }
+
+    void resize(int queues) {
+        if (queueCount != queues) {
+            queueCount = queues;
+            plan();
+        }
+    }
+
+    /** Ends the wait for members of earlier leaders, and assigns their queues. */
+    void settle() {
+        if (!settled) {
+            settled = true;
+            plan();
+        }
+    }
+
+    /** Fails the waiting requests and removes all members, because the term has ended. */
+    void end() {
+        for (Member member : members.values()) {
+            member.stopTimers();
+            member.waiting.ifPresent(Completion::notLeader);
+            member.waiting = Optional.empty();
+        }
+        members.clear();
+    }
+
+    /**
+     * Computes the target assignment. It is not recomputed after each handover step, which would move more queues than
+     * necessary.
+     */
+    private void plan() {
+        SortedMap<String, BitSet> held = new TreeMap<>();
+        members.forEach((name, member) -> held.put(name, member.reads));
+        settled |= taken().nextClearBit(0) >= queueCount;
+        plan = settled ? QueueAssignor.of(strategy(), queueCount, held) : held;
+        updateAll();
+    }
+
+    /** Returns the members' common strategy, or the sticky strategy while they disagree, as during a rolling change. */
+    private Strategy strategy() {
+        List<Strategy> wanted = members.values().stream()
+                .map(member -> member.strategy)
+                .distinct()
+                .toList();
+        return wanted.size() == 1 ? wanted.get(0) : Strategy.STICKY;
+    }
+
+    private BitSet taken() {
+        BitSet taken = new BitSet();
+        members.values().forEach(member -> taken.or(member.reads));
+        return taken;
+    }
+
+    private void updateAll() {
+        BitSet taken = taken();
+        members.forEach((name, member) -> update(name, member, taken));
+    }
+
+    /** Responds to a waiting member if its assignment differs from the queues that it reported. */
+    private void update(String name, Member member, BitSet taken) {
+        if (member.waiting.isPresent()) {
+            BitSet othersRead = (BitSet) taken.clone();
+            othersRead.andNot(member.reads);
+            BitSet mayRead = (BitSet) plan.getOrDefault(name, new BitSet()).clone();
+            mayRead.andNot(othersRead);
+            if (!mayRead.equals(member.reported)) {
+                respond(member, mayRead);
+            }
+        }
+    }
+
+    private static void respond(Member member, BitSet queues) {
+        member.pollTimer.cancel();
+        Optional<Completion<BitSet>> waiting = member.waiting;
+        member.waiting = Optional.empty();
+        waiting.ifPresent(answer -> {
+            member.reads.or(queues);
+            answer.complete(queues);
+        });
+    }
+}

@@ -1,0 +1,51 @@
+package io.argosy.broker.leader.timer;
+
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.Caller;
+import io.argosy.broker.api.Completion;
+import io.argosy.broker.api.DelayedMessages;
+import io.argosy.broker.api.ErrorCode;
+import io.argosy.broker.api.RecallHandle;
+import io.argosy.broker.leader.core.CommandProposer;
+import io.argosy.broker.leader.core.TopicAccessChecker;
+import io.argosy.broker.state.command.CancelPendingMessage;
+import io.argosy.broker.state.pending.PendingMessageTable.CancelResult;
+import java.time.InstantSource;
+
+/** Recalls delayed messages at the leader. The order in the log decides between a recall and the delivery. */
+public record DelayedMessageRecaller(
+        CommandProposer proposals, TopicAccessChecker uses, DelayedMessagePolicy delays, InstantSource clock)
+        implements DelayedMessages {
+
+    @Override
+    public void recall(Caller caller, String recallHandle, Completion<String> completion) {
+        RecallHandle known = RecallHandle.decode(recallHandle)
+                .orElseThrow(() -> new BrokerError(ErrorCode.BAD_REQUEST, "invalid recall handle"));
+        if (!known.brokerGroup().equals(delays.brokerGroup())) {
+            throw new BrokerError(
+                    ErrorCode.BAD_REQUEST,
+                    "the message is stored in broker group " + known.brokerGroup() + ", but this is "
+                            + delays.brokerGroup());
+        }
+        uses.requirePublish(caller, known.topicId());
+        CancelPendingMessage command = new CancelPendingMessage(clock.millis(), known.ticket(), known.topicId());
+        proposals.propose(command, CancelResult.class, outcome -> {
+            if (outcome instanceof CommandProposer.Outcome.Done<CancelResult> done) {
+                answer(completion, known, done.result(), clock.millis());
+            } else {
+                outcome.end(completion);
+            }
+        });
+    }
+
+    private static void answer(
+            Completion<String> completion, RecallHandle handle, CancelResult withdrawal, long nowMillis) {
+        switch (withdrawal) {
+            case DONE, AGAIN -> completion.complete(handle.messageId());
+            case GONE, COMMITTED -> completion.reject(ErrorCode.NOT_FOUND, handle.fate(nowMillis));
+            case OTHER_TOPIC ->
+                completion.reject(
+                        ErrorCode.MESSAGE_PROPERTY_CONFLICT_WITH_TYPE, "the message belongs to another topic");
+        }
+    }
+}

@@ -1,0 +1,330 @@
+package io.argosy.broker.leader.timer;
+
+import io.argosy.broker.leader.core.CommandProposer;
+import io.argosy.broker.leader.core.Leadership;
+import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.ConditionalEnqueue;
+import io.argosy.broker.state.command.ExpirePendingOutcomes;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.feature.FeatureLevel;
+import io.argosy.broker.state.pending.PendingEnqueueBatcher;
+import io.argosy.broker.state.pending.PendingMessage;
+import io.argosy.broker.state.pending.PendingMessageReader;
+import io.argosy.broker.state.pending.PendingMessageTable;
+import io.argosy.broker.state.pending.PendingMessageTable.DueTicket;
+import io.argosy.broker.state.store.StoreClosedException;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongFunction;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Moves delayed messages into their queues when they are due, while this replica is the leader. A release entry names
+ * its messages and has no effect if an earlier leader has already released them. Runs on its own thread, which reads
+ * the state store and the log.
+ */
+public final class DelayedMessageScheduler implements AutoCloseable {
+
+    private static final Logger log = LoggerFactory.getLogger(DelayedMessageScheduler.class);
+
+    private static final int SCAN_MAX = 8192;
+    /** The minimum scan size, because the due messages may be much smaller than the average pending message. */
+    private static final int SCAN_MIN = 256;
+
+    private static final long RETRY_MILLIS = 100;
+    /** The number of times that a new leader waits for the clock skew check; two seconds in total. */
+    private static final int COMPARISONS_MAX = 20;
+    /** The maximum interval between scans, because the wall clock may be adjusted. */
+    private static final long RESCAN_MILLIS = 1000;
+
+    private static final DueTicket BEGINNING = new DueTicket(0, 0);
+    private static final Comparator<DueTicket> ORDER =
+            Comparator.comparingLong(DueTicket::millis).thenComparingLong(DueTicket::ticket);
+
+    private final CommandProposer proposals;
+    private final Leadership leadership;
+    private final PendingMessageTable waiting;
+    private final PendingMessageReader bodies;
+    private final FeatureLevel features;
+    private final InstantSource clock;
+    private final BooleanSupplier clockIsCompared;
+    private final ScheduledTaskThread timer;
+
+    // The following fields are accessed only on the timer thread.
+    private final TreeSet<DueTicket> inFlight = new TreeSet<>(ORDER);
+    private final DelayedDeliveryPacer pacer;
+    /** The start of the next scan. All earlier messages are in flight, released or unreadable. */
+    private DueTicket scanStart = BEGINNING;
+    /** The earliest message that was skipped because its log entry is unreadable. */
+    private Optional<DueTicket> firstUnread = Optional.empty();
+
+    private boolean goesBack;
+    /** Whether a proposal has failed since the last scan, so that the next scan waits for the retry timer. */
+    private boolean rejected;
+
+    private boolean leading;
+    private int comparisonsLeft;
+    private Runnable cancelAlarm = () -> {};
+    private long alarmMillis = Long.MAX_VALUE;
+
+    /**
+     * @param clockIsCompared whether the clock skew check has run, so that a wrong clock would have been detected
+     * @param sendCount a counter of send requests; a backlog of releases yields to sends
+     */
+    public DelayedMessageScheduler(
+            CommandProposer proposals,
+            Leadership leadership,
+            PendingMessageTable waiting,
+            PendingMessageReader bodies,
+            FeatureLevel features,
+            InstantSource clock,
+            BooleanSupplier clockIsCompared,
+            LongSupplier sendCount,
+            ScheduledTaskThread timer) {
+        this.proposals = proposals;
+        this.leadership = leadership;
+        this.waiting = waiting;
+        this.bodies = bodies;
+        this.features = features;
+        this.clock = clock;
+        this.clockIsCompared = clockIsCompared;
+        this.pacer = new DelayedDeliveryPacer(sendCount);
+        this.timer = timer;
+        waiting.onScheduled(earliest -> execute(() -> held(earliest)));
+        leadership.onChange(() -> execute(this::scan));
+        execute(this::scan);
+    }
+
+    /**
+     * Triggers a scan without waiting for the timer. Thread-safe.
+     *
+     * @return whether all messages that were due at the given time are in their queues
+     */
+    public boolean deliverDue(Instant time) {
+        execute(this::scan);
+        return waiting.nextTime(0).orElse(Long.MAX_VALUE) > time.toEpochMilli();
+    }
+
+    private void execute(Runnable task) {
+        timer.execute(() -> runSafely(task));
+    }
+
+    private void runSafely(Runnable task) {
+        try {
+            task.run();
+        } catch (StoreClosedException e) {
+            log.debug("delayed message lookup ended by shutdown");
+        } catch (RuntimeException e) {
+            log.error("delayed messages cannot be looked up now, trying again", e);
+            wakeAt(clock.millis() + RESCAN_MILLIS);
+        }
+    }
+
+    private void held(long earliestMillis) {
+        rewindTo(new DueTicket(earliestMillis, 0));
+        if (leading) {
+            wakeAt(earliestMillis);
+        }
+    }
+
+    private void rewindTo(DueTicket earlier) {
+        if (ORDER.compare(earlier, scanStart) < 0) {
+            scanStart = earlier;
+        }
+    }
+
+    private void scan() {
+        boolean leads = leadership.view().self();
+        if (leads != leading) {
+            leading = leads;
+            // A snapshot may have added messages without a call of held().
+            scanStart = BEGINNING;
+            comparisonsLeft = COMPARISONS_MAX;
+        }
+        if (!leading) {
+            return;
+        }
+        if (comparisonsLeft > 0 && !clockIsCompared.getAsBoolean()) {
+            comparisonsLeft--;
+            wakeAt(clock.millis() + RETRY_MILLIS);
+            return;
+        }
+        long nowMillis = clock.millis();
+        long freeBytes = pacer.freeBytes(nowMillis);
+        if (freeBytes == 0) {
+            if (pacer.pauseMillis(nowMillis) > 0) {
+                wakeAt(nowMillis + pacer.pauseMillis(nowMillis));
+            }
+            return;
+        }
+        long dueMax = messagesThatFit(freeBytes);
+        List<DueTicket> due = new ArrayList<>();
+        List<DueTicket> left = new ArrayList<>(1);
+        waiting.scan(scanStart, nowMillis + 1, next -> {
+            if (due.size() == dueMax) {
+                left.add(next);
+            } else if (!inFlight.contains(next)) {
+                due.add(next);
+            }
+            return left.isEmpty();
+        });
+        release(due, freeBytes, nowMillis).ifPresent(next -> left.add(0, next));
+        if (left.isEmpty()) {
+            scanStart = new DueTicket(nowMillis + 1, 0);
+            OptionalLong next = waiting.nextTime(nowMillis + 1);
+            wakeAt(Math.min(next.orElse(Long.MAX_VALUE), nowMillis + RESCAN_MILLIS));
+            goBackLater();
+        } else {
+            scanStart = left.get(0);
+            rejected = false;
+            execute(this::continueScan);
+        }
+    }
+
+    private void continueScan() {
+        if (!rejected) {
+            scan();
+        }
+    }
+
+    /**
+     * Estimates how many messages fit into the free bytes, so that a scan does not visit many that it cannot release.
+     */
+    private long messagesThatFit(long freeBytes) {
+        PendingMessageTable.Totals totals = waiting.totals();
+        long averageBytes = Math.max(0, totals.bytes()) / Math.max(1, totals.messages());
+        return Math.max(SCAN_MIN, Math.min(SCAN_MAX, freeBytes / DelayedDeliveryPacer.charge(1, averageBytes)));
+    }
+
+    /** Proposes the release of the due messages, and returns the first one that did not fit into the free bytes. */
+    private Optional<DueTicket> release(List<DueTicket> due, long freeBytes, long nowMillis) {
+        PendingEnqueueBatcher releases = new PendingEnqueueBatcher(nowMillis, this::propose);
+        List<DueTicket> over = new ArrayList<>();
+        PendingBodyReadPass reads = new PendingBodyReadPass(bodies);
+        Optional<DueTicket> left = Optional.empty();
+        LongFunction<Optional<PendingMessage>> finder = waiting.cachingFinder();
+        long takenBytes = 0;
+        for (DueTicket next : due) {
+            if (takenBytes >= freeBytes) {
+                left = Optional.of(next);
+                break;
+            }
+            Optional<PendingMessage> found;
+            try {
+                found = finder.apply(next.ticket()).flatMap(reads::whole);
+            } catch (StoreClosedException e) {
+                throw e;
+            } catch (RuntimeException e) {
+                // Continue after any failure: the earlier messages are marked as in flight and must still be proposed.
+                if (firstUnread.isEmpty()) {
+                    log.warn("delayed messages are overdue, retrying reason={}", e.toString());
+                }
+                firstUnread =
+                        firstUnread.filter(first -> first.compareTo(next) < 0).or(() -> Optional.of(next));
+                continue;
+            }
+            if (found.isEmpty()) {
+                continue; // The message was released since the scan.
+            }
+            PendingMessage message = found.get();
+            inFlight.add(next);
+            takenBytes += DelayedDeliveryPacer.charge(1, message.bytes().remaining());
+            if (!message.isPending()) {
+                if (features.isOn(Feature.TOGETHER)) {
+                    over.add(next);
+                } else {
+                    propose(message.withdrawal(nowMillis), List.of(next), 0);
+                }
+                continue;
+            }
+            releases.add(message);
+        }
+        releases.flush();
+        forget(over, nowMillis);
+        return left;
+    }
+
+    /**
+     * Schedules a retry of unreadable messages. Called only after a scan has reached the present, so that they cannot
+     * starve later messages.
+     */
+    private void goBackLater() {
+        if (firstUnread.isPresent() && !goesBack) {
+            goesBack = true;
+            var unused = timer.after(RESCAN_MILLIS, () -> runSafely(this::goBack));
+        }
+    }
+
+    private void goBack() {
+        firstUnread.ifPresent(this::rewindTo);
+        firstUnread = Optional.empty();
+        goesBack = false;
+        scan();
+    }
+
+    private void forget(List<DueTicket> over, long nowMillis) {
+        if (!over.isEmpty()) {
+            propose(
+                    new ExpirePendingOutcomes(
+                            nowMillis, over.stream().map(DueTicket::ticket).toList()),
+                    List.copyOf(over),
+                    0);
+        }
+    }
+
+    private void propose(ConditionalEnqueue release, List<PendingMessage> messages) {
+        propose(
+                release,
+                messages.stream()
+                        .map(message -> new DueTicket(message.dueMillis(), message.ticket()))
+                        .toList(),
+                messages.stream()
+                        .mapToLong(message -> message.bytes().remaining())
+                        .sum());
+    }
+
+    private void propose(Command command, List<DueTicket> about, long bytes) {
+        pacer.proposed(about.size(), bytes);
+        proposals.propose(command, outcome -> execute(() -> over(about, bytes, outcome.isDone())));
+    }
+
+    private void over(List<DueTicket> about, long bytes, boolean done) {
+        about.forEach(inFlight::remove);
+        pacer.completed(about.size(), bytes);
+        if (done) {
+            scan();
+            return;
+        }
+        rejected = true;
+        about.forEach(this::rewindTo);
+        wakeAt(clock.millis() + RETRY_MILLIS);
+    }
+
+    private void wakeAt(long millis) {
+        if (alarmMillis <= millis) {
+            return;
+        }
+        cancelAlarm.run();
+        alarmMillis = millis;
+        cancelAlarm = timer.after(
+                Math.max(0, millis - clock.millis()),
+                () -> runSafely(() -> {
+                    alarmMillis = Long.MAX_VALUE;
+                    scan();
+                }));
+    }
+
+    @Override
+    public void close() {
+        timer.close();
+    }
+}

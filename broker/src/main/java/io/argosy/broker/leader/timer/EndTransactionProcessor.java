@@ -1,0 +1,114 @@
+package io.argosy.broker.leader.timer;
+
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.Caller;
+import io.argosy.broker.api.Completion;
+import io.argosy.broker.api.ErrorCode;
+import io.argosy.broker.api.RecallHandle;
+import io.argosy.broker.api.Transactions;
+import io.argosy.broker.leader.core.TopicAccessChecker;
+import io.argosy.broker.leader.timer.TransactionResolver.EndResult;
+import java.util.Arrays;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.function.ObjIntConsumer;
+
+/**
+ * Ends the transactions of a producer's request at the leader: checks the permissions, passes each transaction to
+ * {@link TransactionResolver} and collects the outcomes. A half message may stay unreadable for a long time, so its commit
+ * fails separately unless the request contains nothing else.
+ */
+public record EndTransactionProcessor(TransactionResolver ends, TopicAccessChecker uses) implements Transactions {
+
+    private static final int ENDS_MAX = 10_000;
+
+    @Override
+    public void end(Caller caller, EndRequest request, Completion<List<Optional<BrokerError>>> completion) {
+        List<TicketRange> ranges = request.ranges();
+        long count = request.ends().size();
+        for (TicketRange range : ranges) {
+            count += Integer.toUnsignedLong(range.count());
+        }
+        if (count == 0 || count > ENDS_MAX) {
+            throw new BrokerError(
+                    ErrorCode.BAD_REQUEST, count + " transactions in one request; 1 to " + ENDS_MAX + " are allowed");
+        }
+        if (!ranges.isEmpty() && (!request.ends().isEmpty() || ranges.stream().anyMatch(range -> range.count() == 0))) {
+            throw new BrokerError(
+                    ErrorCode.BAD_REQUEST,
+                    "a request must contain either ends or runs, and each run must contain tickets");
+        }
+        // The counter publishes the results to the thread that delivers the last one.
+        EndResult[] results = new EndResult[(int) count];
+        AtomicInteger open = new AtomicInteger(results.length);
+        ObjIntConsumer<EndResult> collect = (ended, number) -> {
+            results[number] = ended;
+            if (open.decrementAndGet() == 0) {
+                complete(completion, Arrays.asList(results));
+            }
+        };
+        for (int i = 0; i < request.ends().size(); i++) {
+            int number = i;
+            endOne(caller, request.ends().get(i), ended -> collect.accept(ended, number));
+        }
+        ranges.stream()
+                .mapToInt(TicketRange::topicId)
+                .distinct()
+                .forEach(topicId -> uses.requirePublish(caller, topicId));
+        int before = 0;
+        for (TicketRange range : ranges) {
+            int first = before;
+            ends.end(request.brokerGroup(), range, (ended, number) -> collect.accept(ended, first + number));
+            before += range.count();
+        }
+    }
+
+    private void endOne(Caller caller, TransactionEnd end, Consumer<EndResult> listener) {
+        if (end.resolution() == Resolution.UNKNOWN) {
+            listener.accept(EndResult.DONE);
+            return;
+        }
+        Optional<RecallHandle> id = RecallHandle.decode(end.transactionId());
+        if (id.isEmpty()) {
+            listener.accept(EndResult.UNKNOWN_TRANSACTION);
+            return;
+        }
+        uses.requirePublish(caller, id.get().topicId());
+        ends.end(id.get(), end.resolution() == Resolution.COMMIT, listener);
+    }
+
+    private static void complete(Completion<List<Optional<BrokerError>>> completion, List<EndResult> results) {
+        Set<EndResult> kinds = EnumSet.copyOf(results);
+        if (kinds.contains(EndResult.NOT_LEADER)) {
+            completion.notLeader();
+        } else if (kinds.contains(EndResult.OUTCOME_UNKNOWN)) {
+            completion.outcomeUnknown();
+        } else if (kinds.contains(EndResult.BUSY)) {
+            completion.reject(error(EndResult.BUSY).orElseThrow());
+        } else if (kinds.equals(EnumSet.of(EndResult.UNREADABLE))) {
+            completion.reject(error(EndResult.UNREADABLE).orElseThrow());
+        } else {
+            completion.complete(
+                    results.stream().map(EndTransactionProcessor::error).toList());
+        }
+    }
+
+    private static Optional<BrokerError> error(EndResult ended) {
+        return switch (ended) {
+            case DONE -> Optional.empty();
+            case OPPOSITE -> invalid("the transaction has already ended with the opposite outcome");
+            case UNKNOWN_TRANSACTION -> invalid("the transaction ended long ago, or never began");
+            case ELSEWHERE -> invalid("the transaction belongs to another broker group");
+            case UNREADABLE -> Optional.of(BrokerError.later("the leader cannot read the half message now; try again"));
+            case BUSY, NOT_LEADER, OUTCOME_UNKNOWN -> Optional.of(BrokerError.later("the log accepts no entries now"));
+        };
+    }
+
+    private static Optional<BrokerError> invalid(String reason) {
+        return Optional.of(new BrokerError(ErrorCode.INVALID_TRANSACTION_ID, reason));
+    }
+}

@@ -1,0 +1,40 @@
+package io.argosy.broker.leader.timer;
+
+import io.argosy.broker.log.EditableMessage;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The time after a half message was stored during which no transaction status check is sent. A producer with a slow
+ * local transaction extends it in the message, so every leader computes the same time.
+ */
+final class TransactionCheckImmunity {
+
+    static final String PROPERTY = "CHECK_IMMUNITY_TIME_IN_SECONDS";
+
+    private static final long SECONDS_MAX = DelayedMessagePolicy.MAX.toSeconds();
+
+    private TransactionCheckImmunity() {}
+
+    /**
+     * Returns the immunity time, which is at least {@link TransactionCheckScheduler#FIRST_MILLIS}. That minimum also applies if the
+     * property is not a number.
+     */
+    static long millisOf(EditableMessage half) {
+        long millis = half.transactionRecoveryDuration()
+                .map(asked -> millis(asked.getSeconds()) + asked.getNanos() / 1_000_000)
+                .orElseGet(() -> millis(seconds(half.property(PROPERTY, "0"))));
+        return Math.max(TransactionCheckScheduler.FIRST_MILLIS, millis);
+    }
+
+    private static long millis(long seconds) {
+        return TimeUnit.SECONDS.toMillis(Math.max(0, Math.min(SECONDS_MAX, seconds)));
+    }
+
+    private static long seconds(String text) {
+        try {
+            return Long.parseLong(text.strip());
+        } catch (NumberFormatException e) {
+            return 0; // RocketMQ accepts such a message, too.
+        }
+    }
+}

@@ -1,0 +1,260 @@
+package io.argosy.broker.leader.timer;
+
+import com.google.protobuf.ByteString;
+import io.argosy.broker.api.RecallHandle;
+import io.argosy.broker.api.Transactions.StatusCheckEncoder;
+import io.argosy.broker.leader.core.LeaderMemoryBudget;
+import io.argosy.broker.leader.core.Leadership;
+import io.argosy.broker.leader.core.Leadership.View;
+import io.argosy.broker.leader.session.TransactionCheckSource;
+import io.argosy.broker.log.EditableMessage;
+import io.argosy.broker.state.command.EnqueueCondition;
+import io.argosy.broker.state.message.DeliveryEncoder;
+import io.argosy.broker.state.message.DeliveryMetadata;
+import io.argosy.broker.state.pending.PendingMessage;
+import io.argosy.broker.state.pending.PendingMessageReader;
+import io.argosy.broker.state.pending.PendingMessageTable;
+import io.argosy.broker.state.store.StoreClosedException;
+import io.argosy.broker.state.topic.TopicCatalog;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.proto.v1.ClientReport;
+import io.argosy.proto.v1.ProducerQuestion;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Creates the status checks for open transactions. The first check is due after 6 s or the message's
+ * {@link TransactionCheckImmunity}, and each further check 30 s after the previous one. Replicas poll for checks on behalf of
+ * their producers and report which ones they delivered; only delivered checks count. The counts are not replicated, so
+ * a new leader starts from zero.
+ */
+public final class TransactionCheckScheduler
+        implements TransactionCheckSource, TransactionCheckProgress, AutoCloseable {
+
+    private static final Logger log = LoggerFactory.getLogger(TransactionCheckScheduler.class);
+
+    /** The age of a transaction at its first status check. */
+    public static final long FIRST_MILLIS = TimeUnit.SECONDS.toMillis(6);
+
+    static final long NEXT_MILLIS = TimeUnit.SECONDS.toMillis(30);
+    /** The maximum number of status checks per transaction, as in RocketMQ. */
+    public static final int CHECKS = 15;
+
+    /**
+     * The time within which a healthy replica reports the delivery of a status check. Afterwards the check is offered
+     * again.
+     */
+    static final long GIVEN_MILLIS = TimeUnit.SECONDS.toMillis(10);
+
+    /** The user property that numbers the checks of a transaction, from 1. */
+    static final String CHECK_TIMES = "TRANSACTION_CHECK_TIMES";
+
+    /**
+     * The size limit of the checks in one response to a replica, well below the frame limit. The last message may
+     * exceed it.
+     */
+    private static final int RESPONSE_BYTES_MAX = 1 << 20;
+
+    private static final int RESPONSE_CHECKS_MAX = 1000;
+
+    private final String brokerGroup;
+    private final Leadership leadership;
+    private final PendingMessageReader bodies;
+    private final TopicCatalog topics;
+    private final DeliveryEncoder encoder;
+    private final StatusCheckEncoder checkEncoder;
+    private final InstantSource clock;
+    private final ScheduledTaskThread timer;
+    private final TransactionCheckTracker open;
+    private View ledAs = View.NONE;
+
+    /** @param memory the budget for tracking open transactions */
+    public TransactionCheckScheduler(
+            String brokerGroup,
+            Leadership leadership,
+            PendingMessageTable waiting,
+            PendingMessageReader bodies,
+            TopicCatalog topics,
+            DeliveryEncoder encoder,
+            StatusCheckEncoder checkEncoder,
+            LeaderMemoryBudget.Account memory,
+            InstantSource clock,
+            ScheduledTaskThread timer) {
+        this.brokerGroup = brokerGroup;
+        this.leadership = leadership;
+        this.bodies = bodies;
+        this.topics = topics;
+        this.encoder = encoder;
+        this.checkEncoder = checkEncoder;
+        this.clock = clock;
+        this.timer = timer;
+        this.open = new TransactionCheckTracker(waiting, memory, clock);
+        leadership.onChange(() -> timer.execute(this::follow));
+    }
+
+    /**
+     * Returns whether a half message is old enough to have had all its status checks, so that an operator should
+     * inspect it.
+     */
+    public static boolean isParked(long ageMillis) {
+        return ageMillis > FIRST_MILLIS + CHECKS * NEXT_MILLIS;
+    }
+
+    @Override
+    public int checks(PendingMessage half) {
+        return open.progress(half).checks();
+    }
+
+    @Override
+    public long nextCheckMillis(PendingMessage half) {
+        TransactionCheckTracker.Progress progress = open.progress(half);
+        if (progress.checks() == CHECKS) {
+            return 0;
+        }
+        long nextMillis = progress.nextMillis();
+        try {
+            // Progress knows the check immunity only after a producer of the topic has connected.
+            nextMillis = Math.max(
+                    nextMillis,
+                    bodies.withBytes(half)
+                            .map(TransactionCheckScheduler::firstCheckMillis)
+                            .orElse(0L));
+        } catch (PendingMessageReader.UnreadableException e) {
+            log.debug("the check immunity of a half message is unknown reason={}", e.getMessage());
+        }
+        return Math.max(1, nextMillis - clock.millis());
+    }
+
+    /** @param half a half message whose bytes are loaded */
+    private static long firstCheckMillis(PendingMessage half) {
+        try {
+            return half.dueMillis()
+                    + TransactionCheckImmunity.millisOf(
+                            EditableMessage.parse(half.bytes().duplicate()));
+        } catch (IOException e) {
+            return half.dueMillis() + FIRST_MILLIS; // Building the check logs the failure.
+        }
+    }
+
+    /** Discards the check progress after a leadership change, because other leaders may have sent checks meanwhile. */
+    private void follow() {
+        View view = leadership.view();
+        if (!view.equals(ledAs)) {
+            ledAs = view;
+            open.clear();
+        }
+    }
+
+    @Override
+    public void next(ClientReport report, Consumer<List<ProducerQuestion>> answer) {
+        timer.execute(() -> {
+            List<ProducerQuestion> questions = new ArrayList<>();
+            try {
+                follow();
+                if (ledAs.self()) {
+                    report.getAskedList().forEach(open::checkSent);
+                    give(report, questions);
+                }
+            } catch (StoreClosedException e) {
+                log.debug("transaction lookup ended by shutdown");
+            } catch (RuntimeException e) {
+                log.error("transactions cannot be looked up now, trying again", e);
+            }
+            answer.accept(questions);
+        });
+    }
+
+    private void give(ClientReport report, List<ProducerQuestion> questions) {
+        // An older replica reports neither its producers nor its deliveries, so it gets every check every 30 s.
+        Stream<TopicView> asked = report.getTellsAsked()
+                ? report.getProducerTopicsList().stream().flatMap(name -> topics.topic(name).stream())
+                : topics.all().stream();
+        Set<Integer> wanted = asked.map(TopicView::topicId).collect(Collectors.toSet());
+        Map<Integer, Set<String>> users = new HashMap<>();
+        report.getProducersList()
+                .forEach(producers -> topics.topic(producers.getTopic())
+                        .ifPresent(topic -> users.put(topic.topicId(), Set.copyOf(producers.getUsersList()))));
+        long[] bytes = {0};
+        int[] left = {0};
+        PendingBodyReadPass reads = new PendingBodyReadPass(bodies);
+        open.offerDue(wanted, report.getTellsAsked() ? GIVEN_MILLIS : NEXT_MILLIS, half -> {
+            Set<String> there = users.get(half.topicId());
+            if (there != null && !half.user().isEmpty() && !there.contains(half.user())) {
+                open.leave(half.ticket());
+                left[0]++;
+                return left[0] < RESPONSE_CHECKS_MAX;
+            }
+            Optional<PendingMessage> whole;
+            try {
+                whole = reads.whole(half).filter(PendingMessage::isPending);
+            } catch (PendingMessageReader.UnreadableException e) {
+                // The check does not count, and is offered again later.
+                return reads.failedEntries() < RESPONSE_CHECKS_MAX;
+            }
+            long firstMillis =
+                    whole.map(TransactionCheckScheduler::firstCheckMillis).orElse(0L);
+            if (firstMillis > clock.millis()) {
+                open.postpone(half.ticket(), firstMillis);
+                return true;
+            }
+            Optional<ProducerQuestion> question = whole.flatMap(this::statusCheck);
+            if (question.isEmpty()) {
+                open.checkSent(half.ticket()); // Count the check, so that an unparsable message is not retried forever.
+            }
+            question.ifPresent(questions::add);
+            bytes[0] += question.map(each -> each.getCommand().size()).orElse(0);
+            return bytes[0] < RESPONSE_BYTES_MAX && questions.size() < RESPONSE_CHECKS_MAX;
+        });
+        reads.failure()
+                .ifPresent(why -> log.warn("cannot send transaction status checks to producers now reason={}", why));
+    }
+
+    private Optional<ProducerQuestion> statusCheck(PendingMessage half) {
+        Optional<TopicView> topic = topics.topic(half.topicId());
+        if (topic.isEmpty()) {
+            return Optional.empty();
+        }
+        try {
+            // Clients decode the half message like a delivered message.
+            DeliveryMetadata facts = new DeliveryMetadata(
+                    "", half.queueId(), 0, half.dueMillis(), Optional.empty(), 1, Optional.empty());
+            EditableMessage message = EditableMessage.parse(
+                            encoder.message(half.bytes(), facts).asReadOnlyByteBuffer())
+                    .putProperty(CHECK_TIMES, Integer.toString(checks(half) + 1));
+            RecallHandle id = new RecallHandle(
+                    brokerGroup, half.topicId(), new EnqueueCondition.Commit(), half.ticket(), message.id());
+            ByteBuffer command = checkEncoder.encode(message.serialize(), id.encode());
+            return Optional.of(ProducerQuestion.newBuilder()
+                    .setNumber(half.ticket())
+                    .setTopic(topic.get().name())
+                    .setUser(half.user())
+                    .setCommand(ByteString.copyFrom(command))
+                    .build());
+        } catch (IOException e) {
+            log.error(
+                    "a half message cannot be read topic={} ticket={}",
+                    topic.get().name(),
+                    half.ticket(),
+                    e);
+            return Optional.empty();
+        }
+    }
+
+    @Override
+    public void close() {
+        timer.close();
+    }
+}

@@ -1,0 +1,285 @@
+package io.argosy.broker.leader.timer;
+
+import io.argosy.broker.leader.core.LeaderMemoryBudget;
+import io.argosy.broker.state.pending.PendingMessage;
+import io.argosy.broker.state.pending.PendingMessageTable;
+import io.argosy.broker.state.pending.PendingMessageTable.DueTicket;
+import java.time.InstantSource;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+
+/**
+ * Tracks the number of status checks and the next check time of open transactions. It stores tickets, never messages. A
+ * topic is scanned only when one of its producers is connected, so a transaction without a producer uses no memory. One
+ * thread modifies this object; any thread may call {@link #progress}.
+ */
+final class TransactionCheckTracker {
+
+    /** The estimated heap size of one tracked transaction. */
+    static final int TRANSACTION_BYTES = 256;
+
+    /**
+     * The maximum number of transactions of one topic that wait in memory for their first check. Later ones stay in the
+     * store, so that a producer with a long check immunity does not take the memory that other topics need.
+     */
+    static final int IMMUNE_MAX = 2000;
+
+    /** The time without a producer after which a topic's tracked transactions may be evicted to free memory. */
+    private static final long UNWANTED_MILLIS = TimeUnit.MINUTES.toMillis(1);
+
+    /** The number of status checks sent for a transaction, and the time of the next one. */
+    record Progress(int checks, long nextMillis) {}
+
+    private static final class OpenTransaction {
+        final long ticket;
+        final Topic topic;
+        final LeaderMemoryBudget.Account charged;
+        volatile int checks;
+        volatile long nextMillis;
+        /** Whether a replica has taken the status check and has not yet confirmed its delivery to a producer. */
+        boolean given;
+        /** The end of the check immunity; 0 if there is none or it has expired. */
+        volatile long immuneUntilMillis;
+
+        OpenTransaction(long ticket, Topic topic, LeaderMemoryBudget.Account charged) {
+            this.charged = charged;
+            this.ticket = ticket;
+            this.topic = topic;
+        }
+    }
+
+    private static final class Topic {
+        /** The scan position. Earlier transactions that are not in memory have had their last status check. */
+        volatile DueTicket scannedTo = new DueTicket(0, 0);
+
+        final TreeSet<OpenTransaction> queue =
+                new TreeSet<>(Comparator.comparingLong((OpenTransaction open) -> open.nextMillis)
+                        .thenComparingLong(open -> open.ticket));
+        long wantedMillis;
+        int immune;
+    }
+
+    /**
+     * The time limit of a scan, because the requesting replica is waiting. The next scan resumes at the same position.
+     */
+    private static final long SCAN_MILLIS_MAX = 500;
+
+    private final PendingMessageTable waiting;
+    private final LeaderMemoryBudget.Account memory;
+    private final InstantSource clock;
+    private final Map<Long, OpenTransaction> byTicket = new ConcurrentHashMap<>();
+    private final Map<Integer, Topic> topics = new ConcurrentHashMap<>();
+
+    TransactionCheckTracker(PendingMessageTable waiting, LeaderMemoryBudget.Account memory, InstantSource clock) {
+        this.waiting = waiting;
+        this.memory = memory;
+        this.clock = clock;
+    }
+
+    /** Returns the status check progress of a transaction. Thread-safe. */
+    Progress progress(PendingMessage half) {
+        OpenTransaction open = byTicket.get(half.ticket());
+        if (open != null) {
+            return new Progress(open.checks, Math.max(open.nextMillis, open.immuneUntilMillis));
+        }
+        Topic topic = topics.get(half.topicId());
+        boolean over = topic != null && new DueTicket(half.dueMillis(), half.ticket()).compareTo(topic.scannedTo) < 0;
+        return new Progress(
+                over ? TransactionCheckScheduler.CHECKS : 0, half.dueMillis() + TransactionCheckScheduler.FIRST_MILLIS);
+    }
+
+    void clear() {
+        byTicket.values().forEach(open -> open.charged.release(TRANSACTION_BYTES));
+        byTicket.clear();
+        topics.clear();
+    }
+
+    /**
+     * Passes the half messages of these topics that are due for a status check to the taker. Unchecked transactions
+     * come first, so that each gets its first check before any gets its second.
+     *
+     * @param patienceMillis the time after which a message is offered again, unless {@link #checkSent} is called first
+     * @param taker returns false when it accepts no more messages
+     */
+    void offerDue(Set<Integer> topicIds, long patienceMillis, Predicate<PendingMessage> taker) {
+        long nowMillis = clock.millis();
+        long againMillis = nowMillis + patienceMillis;
+        Map<Integer, Topic> wanted = new HashMap<>();
+        for (int topicId : topicIds) {
+            Topic topic = topics.computeIfAbsent(topicId, id -> new Topic());
+            topic.wantedMillis = nowMillis;
+            wanted.put(topicId, topic);
+        }
+        Map<Integer, Topic> withRoom = new HashMap<>(wanted);
+        withRoom.values().removeIf(topic -> topic.immune >= IMMUNE_MAX);
+        boolean more;
+        int topicsBefore;
+        do {
+            topicsBefore = withRoom.size();
+            more = offerNew(withRoom, nowMillis, againMillis, taker);
+        } while (more && withRoom.size() < topicsBefore && clock.millis() - nowMillis < SCAN_MILLIS_MAX);
+        if (more) {
+            offerAgain(wanted, nowMillis, againMillis, taker);
+        }
+    }
+
+    /**
+     * Stops at a half message whose user has used up its share, and removes that topic from {@code wanted}, so that the
+     * next scan gets past the topic's backlog.
+     *
+     * @return false if the taker has enough
+     */
+    private boolean offerNew(
+            Map<Integer, Topic> wanted, long nowMillis, long againMillis, Predicate<PendingMessage> taker) {
+        Optional<DueTicket> from =
+                wanted.values().stream().map(topic -> topic.scannedTo).min(Comparator.naturalOrder());
+        if (from.isEmpty() || waiting.totals().messages() == 0) {
+            return true;
+        }
+        boolean[] more = {true};
+        DueTicket[] end = {from.get()};
+        Set<Integer> overShare = new HashSet<>();
+        waiting.scanHalves(from.get(), nowMillis - TransactionCheckScheduler.FIRST_MILLIS + 1, due -> {
+            Optional<PendingMessage> half = waiting.find(due.ticket()).filter(TransactionCheckTracker::isOpen);
+            Topic topic = half.map(found -> wanted.get(found.topicId())).orElse(null);
+            if (topic != null && due.compareTo(topic.scannedTo) >= 0) {
+                LeaderMemoryBudget.Account share = memory.of(half.get().user());
+                if (!takeMemory(share, nowMillis)) {
+                    if (!half.get().user().isEmpty()) {
+                        overShare.add(half.get().topicId());
+                    }
+                    return false; // The scan resumes when other transactions have ended and freed memory.
+                }
+                OpenTransaction open = new OpenTransaction(due.ticket(), topic, share);
+                byTicket.put(due.ticket(), open);
+                open.given = true;
+                open.nextMillis = againMillis;
+                topic.queue.add(open);
+                more[0] = taker.test(half.get());
+            }
+            end[0] = new DueTicket(due.millis(), due.ticket() + 1);
+            boolean topicIsFull = topic != null && topic.immune >= IMMUNE_MAX;
+            return more[0] && !topicIsFull && clock.millis() - nowMillis < SCAN_MILLIS_MAX;
+        });
+        for (Topic topic : wanted.values()) {
+            topic.scannedTo = topic.scannedTo.compareTo(end[0]) < 0 ? end[0] : topic.scannedTo;
+        }
+        wanted.keySet().removeAll(overShare);
+        return more[0];
+    }
+
+    private static boolean isOpen(PendingMessage message) {
+        return message.state() == PendingMessage.State.HALF;
+    }
+
+    private boolean takeMemory(LeaderMemoryBudget.Account share, long nowMillis) {
+        if (share.take(TRANSACTION_BYTES)) {
+            return true;
+        }
+        topics.values().removeIf(topic -> {
+            boolean unwanted = nowMillis - topic.wantedMillis >= UNWANTED_MILLIS;
+            if (unwanted) {
+                List.copyOf(topic.queue).forEach(this::forget);
+            }
+            return unwanted;
+        });
+        return share.take(TRANSACTION_BYTES);
+    }
+
+    /** Offers the transactions that are due for another check, round-robin across the topics. */
+    private void offerAgain(
+            Map<Integer, Topic> wanted, long nowMillis, long againMillis, Predicate<PendingMessage> taker) {
+        HashSet<Topic> left = new HashSet<>(wanted.values());
+        while (!left.isEmpty()) {
+            for (Topic topic : List.copyOf(left)) {
+                if (topic.queue.isEmpty() || topic.queue.first().nextMillis > nowMillis) {
+                    left.remove(topic);
+                    continue;
+                }
+                OpenTransaction open = topic.queue.first();
+                Optional<PendingMessage> half = waiting.find(open.ticket).filter(TransactionCheckTracker::isOpen);
+                if (half.isEmpty()) {
+                    forget(open);
+                    continue;
+                }
+                if (open.immuneUntilMillis > nowMillis) {
+                    postpone(open.ticket, open.immuneUntilMillis);
+                    continue;
+                }
+                setImmunity(open, 0);
+                open.given = true;
+                later(open, againMillis);
+                if (!taker.test(half.get())) {
+                    return;
+                }
+            }
+        }
+    }
+
+    /** Records that a producer has received the status check. */
+    void checkSent(long ticket) {
+        OpenTransaction open = byTicket.get(ticket);
+        if (open == null || !open.given) {
+            return; // The report is a duplicate, or the transaction has ended.
+        }
+        open.given = false;
+        int checks = open.checks + 1;
+        open.checks = checks;
+        if (checks == TransactionCheckScheduler.CHECKS) {
+            forget(open);
+        } else {
+            later(open, clock.millis() + TransactionCheckScheduler.NEXT_MILLIS);
+        }
+    }
+
+    /**
+     * Makes the check immediately available to other replicas, because the requesting replica has no eligible producer.
+     */
+    void leave(long ticket) {
+        OpenTransaction open = byTicket.get(ticket);
+        if (open != null) {
+            open.given = false;
+            later(open, clock.millis() + 1);
+        }
+    }
+
+    /**
+     * Defers the status check until the given time. Most such transactions end much earlier, so the transaction is
+     * revisited at the usual interval to free its memory.
+     */
+    void postpone(long ticket, long untilMillis) {
+        OpenTransaction open = byTicket.get(ticket);
+        if (open != null) {
+            open.given = false;
+            setImmunity(open, untilMillis);
+            later(open, Math.min(untilMillis, clock.millis() + TransactionCheckScheduler.NEXT_MILLIS));
+        }
+    }
+
+    private static void setImmunity(OpenTransaction open, long untilMillis) {
+        open.topic.immune += Long.signum(untilMillis) - Long.signum(open.immuneUntilMillis);
+        open.immuneUntilMillis = untilMillis;
+    }
+
+    private static void later(OpenTransaction open, long nextMillis) {
+        open.topic.queue.remove(open);
+        open.nextMillis = nextMillis;
+        open.topic.queue.add(open);
+    }
+
+    private void forget(OpenTransaction open) {
+        setImmunity(open, 0);
+        open.topic.queue.remove(open);
+        byTicket.remove(open.ticket);
+        open.charged.release(TRANSACTION_BYTES);
+    }
+}

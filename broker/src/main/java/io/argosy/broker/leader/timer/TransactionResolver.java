@@ -1,0 +1,344 @@
+package io.argosy.broker.leader.timer;
+
+import io.argosy.broker.api.RecallHandle;
+import io.argosy.broker.api.Transactions.TicketRange;
+import io.argosy.broker.leader.core.CommandProposer;
+import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.EnqueueCondition;
+import io.argosy.broker.state.command.EnqueuePendingCompact;
+import io.argosy.broker.state.pending.PendingEnqueueBatcher;
+import io.argosy.broker.state.pending.PendingMessage;
+import io.argosy.broker.state.pending.PendingMessageReader;
+import io.argosy.broker.state.pending.PendingMessageTable;
+import io.argosy.broker.state.store.StoreClosedException;
+import io.argosy.wire.batch.CompactBatch;
+import java.time.InstantSource;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.function.ObjIntConsumer;
+import java.util.stream.IntStream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Commits and rolls back transactions at the leader. A commit enqueues the half message, and a rollback discards it.
+ * The first resolution in the log wins: for some minutes, the same resolution can be retried and the opposite one is
+ * rejected. Thread-safe.
+ *
+ * <p>A lone request is processed immediately. While the maximum number of rounds is in flight, requests wait for the
+ * next round and then share log entries, which are the main cost of ending a transaction.
+ */
+public final class TransactionResolver {
+
+    private static final int ROUNDS_MAX = 4;
+    private static final int ROUND_ENDS_MAX = 1024;
+    /** The queue limit. Further requests are rejected while the log or the state machine is stalled. */
+    private static final int QUEUED_MAX = 100_000;
+
+    private static final Logger log = LoggerFactory.getLogger(TransactionResolver.class);
+
+    /** The result of a commit or rollback. */
+    public enum EndResult {
+        DONE,
+        /** The transaction has already ended with the opposite resolution. */
+        OPPOSITE,
+        UNKNOWN_TRANSACTION,
+        /** The transaction belongs to another broker group. */
+        ELSEWHERE,
+        BUSY,
+        /** This leader currently cannot read the half message. */
+        UNREADABLE,
+        NOT_LEADER,
+        OUTCOME_UNKNOWN
+    }
+
+    private record Decision(int topicId, long ticket, boolean commit) {}
+
+    private record End(Decision decision, Consumer<EndResult> answer) {}
+
+    private final String brokerGroup;
+    private final CommandProposer proposals;
+    private final PendingMessageTable waiting;
+    private final PendingMessageReader bodies;
+    private final InstantSource clock;
+    private final Executor workers;
+
+    // Guarded by this.
+    private final Deque<End> queued = new ArrayDeque<>();
+    private int rounds;
+
+    /** @param workers an executor whose tasks may read the state store and the log */
+    public TransactionResolver(
+            String brokerGroup,
+            CommandProposer proposals,
+            PendingMessageTable waiting,
+            PendingMessageReader bodies,
+            InstantSource clock,
+            Executor workers) {
+        this.brokerGroup = brokerGroup;
+        this.proposals = proposals;
+        this.waiting = waiting;
+        this.bodies = bodies;
+        this.clock = clock;
+        this.workers = workers;
+    }
+
+    /** Commits or rolls back one transaction for a client or an operator. Thread-safe. */
+    public void end(RecallHandle id, boolean commit, Consumer<EndResult> answer) {
+        // In this broker group, the same ticket would identify a different transaction.
+        if (!id.brokerGroup().equals(brokerGroup)) {
+            answer.accept(EndResult.ELSEWHERE);
+            return;
+        }
+        boolean full;
+        synchronized (this) {
+            full = queued.size() == QUEUED_MAX;
+            if (!full) {
+                queued.add(new End(new Decision(id.topicId(), id.ticket(), commit), answer));
+                if (rounds == ROUNDS_MAX) {
+                    return;
+                }
+                rounds++;
+            }
+        }
+        if (full) {
+            answer.accept(EndResult.BUSY);
+        } else {
+            workers.execute(this::round);
+        }
+    }
+
+    /**
+     * Ends transactions with consecutive tickets. If the range commits a whole compact batch, the batch is enqueued
+     * unchanged.
+     *
+     * @param answer called once per transaction, with its index in the range
+     */
+    void end(String ofGroup, TicketRange run, ObjIntConsumer<EndResult> answer) {
+        Runnable singly = () -> {
+            for (int i = 0; i < run.count(); i++) {
+                int number = i;
+                RecallHandle id = new RecallHandle(
+                        ofGroup, run.topicId(), new EnqueueCondition.Commit(), run.firstTicket() + i, "");
+                end(id, run.commit(), ended -> answer.accept(ended, number));
+            }
+        };
+        // A single transaction is cheaper in a log entry that it shares with others.
+        if (run.commit() && run.count() > 1 && ofGroup.equals(brokerGroup)) {
+            workers.execute(() -> commitWhole(run, answer, singly));
+        } else {
+            singly.run();
+        }
+    }
+
+    /**
+     * Tries to commit a whole batch with one entry. Unless that commits every message, each transaction is then
+     * resolved individually.
+     */
+    private void commitWhole(TicketRange run, ObjIntConsumer<EndResult> answer, Runnable singly) {
+        Optional<CompactBatch> batch = wholeBatch(run);
+        if (batch.isEmpty()) {
+            singly.run();
+            return;
+        }
+        proposals.propose(
+                new EnqueuePendingCompact(clock.millis(), run.firstTicket(), batch.get()),
+                Integer.class,
+                outcome -> workers.execute(() -> {
+                    if (outcome instanceof CommandProposer.Outcome.Done<Integer> waited
+                            && waited.result() < run.count()) {
+                        singly.run();
+                        return;
+                    }
+                    EndResult all = outcome.isDone() ? EndResult.DONE : undone(outcome);
+                    IntStream.range(0, run.count()).forEach(number -> answer.accept(all, number));
+                }));
+    }
+
+    private Optional<CompactBatch> wholeBatch(TicketRange run) {
+        try {
+            return waiting.find(run.firstTicket())
+                    .filter(first -> first.state() == PendingMessage.State.HALF
+                            && first.topicId() == run.topicId()
+                            && first.isInLog()
+                            && first.ticket() == PendingMessage.ticket(first.logIndex(), 0))
+                    .flatMap(first -> bodies.batch(first.logIndex()).compact())
+                    .filter(batch -> batch.count() == run.count());
+        } catch (RuntimeException e) {
+            // Retention may have moved the messages to the state store. Otherwise each transaction hits this error
+            // again and reports it.
+            log.debug("a batch cannot be released unchanged ticket={}", run.firstTicket(), e);
+            return Optional.empty();
+        }
+    }
+
+    private void round() {
+        Map<Decision, List<Consumer<EndResult>>> ends = new LinkedHashMap<>();
+        synchronized (this) {
+            while (!queued.isEmpty() && ends.size() < ROUND_ENDS_MAX) {
+                End end = queued.remove();
+                ends.computeIfAbsent(end.decision, first -> new ArrayList<>(1)).add(end.answer);
+            }
+            if (ends.isEmpty()) {
+                rounds--;
+                return;
+            }
+        }
+        new Round(ends).begin();
+    }
+
+    /**
+     * A set of resolutions whose entries are proposed together. The next round may begin when all entries have an
+     * outcome.
+     */
+    private final class Round {
+
+        private final List<Decision> decisions;
+        private final Map<Decision, List<Consumer<EndResult>>> unanswered;
+        private final long nowMillis = clock.millis();
+        private final PendingBodyReadPass reads = new PendingBodyReadPass(bodies);
+        /** The number of entries without an outcome, plus one until the round has proposed all its entries. */
+        private final AtomicInteger open = new AtomicInteger(1);
+
+        Round(Map<Decision, List<Consumer<EndResult>>> ends) {
+            this.decisions = List.copyOf(ends.keySet());
+            this.unanswered = new ConcurrentHashMap<>(ends);
+        }
+
+        void begin() {
+            try {
+                PendingEnqueueBatcher commits = new PendingEnqueueBatcher(
+                        nowMillis,
+                        (release, messages) -> propose(
+                                release,
+                                messages.stream()
+                                        .map(message -> new Decision(message.topicId(), message.ticket(), true))
+                                        .toList()));
+                for (Decision decision : decisions) {
+                    runSafely(decision, () -> take(decision, commits));
+                }
+                commits.flush();
+                reads.failure().ifPresent(why -> log.warn("transactions cannot be committed now reason={}", why));
+            } finally {
+                partIsOver();
+            }
+        }
+
+        private void take(Decision decision, PendingEnqueueBatcher commits) {
+            Optional<PendingMessage> found = decision.commit ? find(decision).flatMap(reads::whole) : find(decision);
+            if (found.isEmpty()) {
+                answerOnceConfirmed(decision);
+            } else if (found.get().state() != PendingMessage.State.HALF) {
+                answer(decision, resultOf(found, decision.commit));
+            } else if (decision.commit) {
+                commits.add(found.get());
+            } else {
+                propose(found.get().withdrawal(nowMillis), List.of(decision));
+            }
+        }
+
+        /**
+         * Confirms the leadership before reporting an unknown transaction. The producer gives up on that error, and a
+         * stale leader lacks the newest transactions.
+         */
+        private void answerOnceConfirmed(Decision decision) {
+            open.incrementAndGet();
+            var unused = proposals
+                    .confirm()
+                    .whenCompleteAsync(
+                            (index, failure) -> {
+                                try {
+                                    runSafely(decision, () -> {
+                                        // If the transaction exists by now, the request is retried and finds it.
+                                        boolean comesAgain = failure != null
+                                                || find(decision).isPresent();
+                                        answer(
+                                                decision,
+                                                comesAgain ? EndResult.NOT_LEADER : EndResult.UNKNOWN_TRANSACTION);
+                                    });
+                                } finally {
+                                    partIsOver();
+                                }
+                            },
+                            workers);
+        }
+
+        private Optional<PendingMessage> find(Decision decision) {
+            return waiting.find(decision.ticket).filter(message -> message.topicId() == decision.topicId);
+        }
+
+        /**
+         * Runs the task for one transaction. A failure is reported for that transaction only, so the others still get a
+         * response.
+         */
+        private void runSafely(Decision decision, Runnable task) {
+            try {
+                task.run();
+            } catch (PendingMessageReader.UnreadableException e) {
+                answer(decision, EndResult.UNREADABLE); // Logged once for the round.
+            } catch (StoreClosedException e) {
+                answer(decision, EndResult.OUTCOME_UNKNOWN);
+            } catch (RuntimeException e) {
+                log.error("a transaction cannot be ended now ticket={}", decision.ticket, e);
+                answer(decision, EndResult.OUTCOME_UNKNOWN);
+            }
+        }
+
+        private void propose(Command command, List<Decision> decisions) {
+            open.incrementAndGet();
+            proposals.propose(command, outcome -> workers.execute(() -> decided(decisions, outcome)));
+        }
+
+        private void decided(List<Decision> decisions, CommandProposer.Outcome<?> outcome) {
+            try {
+                for (Decision decision : decisions) {
+                    // Another entry may have ended the transaction first, so read the resolution from the state.
+                    runSafely(
+                            decision,
+                            () -> answer(
+                                    decision,
+                                    outcome.isDone() ? resultOf(find(decision), decision.commit) : undone(outcome)));
+                }
+            } finally {
+                partIsOver();
+            }
+        }
+
+        private void answer(Decision decision, EndResult ended) {
+            List<Consumer<EndResult>> answers = unanswered.remove(decision);
+            if (answers != null) {
+                answers.forEach(answer -> answer.accept(ended));
+            }
+        }
+
+        private void partIsOver() {
+            if (open.decrementAndGet() == 0) {
+                workers.execute(TransactionResolver.this::round);
+            }
+        }
+    }
+
+    private static EndResult undone(CommandProposer.Outcome<?> outcome) {
+        if (outcome instanceof CommandProposer.Outcome.Busy) {
+            return EndResult.BUSY;
+        }
+        return outcome instanceof CommandProposer.Outcome.Unknown ? EndResult.OUTCOME_UNKNOWN : EndResult.NOT_LEADER;
+    }
+
+    private static EndResult resultOf(Optional<PendingMessage> found, boolean commit) {
+        if (found.isEmpty()) {
+            return EndResult.UNKNOWN_TRANSACTION;
+        }
+        boolean committed = found.get().state() == PendingMessage.State.COMMITTED;
+        return committed == commit ? EndResult.DONE : EndResult.OPPOSITE;
+    }
+}

@@ -1,0 +1,80 @@
+package io.argosy.broker.leader.upgrade;
+
+import io.argosy.broker.state.feature.Feature;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+
+/**
+ * The feature level that this replica advertises: the highest that it supports, or a lower one while an operator wants
+ * to keep a rollback possible. The hold is stored in a file in the data directory, because the log cannot store it
+ * until the level has risen.
+ */
+public final class FeatureLevelHold {
+
+    static final String FILE = "feature-hold";
+
+    private final Path file;
+    private volatile int level;
+
+    private FeatureLevelHold(Path file, int level) {
+        this.file = file;
+        this.level = level;
+    }
+
+    /**
+     * Loads the hold from the data directory.
+     *
+     * @throws IOException if the file exists but is unreadable or does not contain a number
+     */
+    public static FeatureLevelHold open(Path dataFolder) throws IOException {
+        Path file = dataFolder.resolve(FILE);
+        if (!Files.exists(file)) {
+            return new FeatureLevelHold(file, Feature.LEVEL_SUPPORTED);
+        }
+        String text = Files.readString(file).strip();
+        try {
+            return new FeatureLevelHold(file, Math.min(Integer.parseInt(text), Feature.LEVEL_SUPPORTED));
+        } catch (NumberFormatException e) {
+            throw new IOException(
+                    file + " must contain a feature level, but contains '" + text
+                            + "': delete the file, then recreate it with 'argosy raft features --hold N'",
+                    e);
+        }
+    }
+
+    /** Returns the advertised level. Callable from any thread. */
+    public int level() {
+        return level;
+    }
+
+    /** Limits the advertised level to {@code newLevel}. The change is durable on return. */
+    public synchronized void hold(int newLevel) throws IOException {
+        if (newLevel >= Feature.LEVEL_SUPPORTED) {
+            Files.deleteIfExists(file);
+        } else {
+            Path written = file.resolveSibling(FILE + ".tmp");
+            try (FileChannel channel = FileChannel.open(
+                    written,
+                    StandardOpenOption.CREATE,
+                    StandardOpenOption.TRUNCATE_EXISTING,
+                    StandardOpenOption.WRITE)) {
+                ByteBuffer text = StandardCharsets.US_ASCII.encode(newLevel + "\n");
+                while (text.hasRemaining()) {
+                    channel.write(text);
+                }
+                channel.force(true);
+            }
+            Files.move(written, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+        }
+        try (FileChannel folder = FileChannel.open(file.resolveSibling(""), StandardOpenOption.READ)) {
+            folder.force(true);
+        }
+        level = Math.min(newLevel, Feature.LEVEL_SUPPORTED);
+    }
+}

@@ -1,0 +1,308 @@
+package io.argosy.broker.leader.upgrade;
+
+import io.argosy.broker.leader.core.CommandProposer;
+import io.argosy.broker.state.command.RaiseFeatureLevel;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.feature.FeatureLevel;
+import io.argosy.raft.Membership;
+import io.argosy.raft.RaftAdminResult;
+import io.argosy.raft.RaftMember;
+import io.argosy.raft.RaftNode;
+import io.argosy.raft.RaftStatus;
+import io.argosy.raft.ReplicaId;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Queue;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Raises the feature level on the leader, to the highest level that all members, including learners, have advertised
+ * continuously for ten minutes. A majority is not enough, because the other replicas would stop at the first unknown
+ * entry. An unresponsive replica blocks the upgrade until it responds or is removed. A new leader restarts the ten
+ * minutes.
+ *
+ * <p>Only one thread may call {@link #check}. The other methods are callable from any thread.
+ */
+public final class FeatureLevelUpgrader {
+
+    /** The waiting period in which an operator can verify the new version and still roll back. */
+    static final Duration STEADY = Duration.ofMinutes(10);
+
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(10);
+
+    /** The polling interval in a new broker group, whose first clients may already need the highest level. */
+    private static final Duration FIRST_INTERVAL = Duration.ofMillis(500);
+
+    private static final Duration ROUND_TIMEOUT = Duration.ofSeconds(15);
+
+    private static final Logger log = LoggerFactory.getLogger(FeatureLevelUpgrader.class);
+
+    private final RaftNode raft;
+    private final CommandProposer proposals;
+    private final FeatureLevel level;
+    private final FeatureLevelHold hold;
+    private final BooleanSupplier inUse;
+    private final InstantSource clock;
+    private final LongSupplier nanoClock;
+
+    private final Queue<CompletableFuture<Outcome>> requests = new ConcurrentLinkedQueue<>();
+    /** The number of replicas that are being added, and whose level the current polling round does not include. */
+    private final AtomicInteger joiningReplicas = new AtomicInteger();
+    /** The level that is proposed but not yet committed, or 0. A new replica must already support it. */
+    private volatile int proposed;
+
+    private volatile Optional<Duration> risesIn = Optional.empty();
+
+    // The following fields are confined to the thread that calls check.
+    private Optional<PollRound> round = Optional.empty();
+    private long askedNanos;
+    private Optional<Members> counted = Optional.empty();
+    /** For each level, the time since which all members have advertised it. */
+    private final Map<Integer, Long> steadySinceNanos = new TreeMap<>();
+
+    /** The result of an operator's request to raise the level. */
+    public sealed interface Outcome {
+
+        record Raised(int level) implements Outcome {}
+
+        /** The group is already at the highest level that this version supports. */
+        record Newest(int level) implements Outcome {}
+
+        /**
+         * The level cannot be raised.
+         *
+         * @param why names the replicas that block the upgrade, and how to resolve that
+         */
+        record Blocked(String why) implements Outcome {}
+
+        record NotLeader(Optional<ReplicaId> leader) implements Outcome {}
+    }
+
+    /** The membership and term to which the polling results apply. */
+    private record Members(long term, Membership membership) {}
+
+    /**
+     * One round of asking all members for their feature level.
+     *
+     * @param lastIndex the last log index when the round started
+     */
+    private record PollRound(long lastIndex, long begunNanos, Map<ReplicaId, CompletableFuture<Integer>> answers) {
+
+        boolean over(long nowNanos) {
+            return nowNanos - begunNanos >= ROUND_TIMEOUT.toNanos()
+                    || answers.values().stream().allMatch(CompletableFuture::isDone);
+        }
+
+        OptionalInt of(ReplicaId member) {
+            CompletableFuture<Integer> answer = answers.get(member);
+            return answer != null && answer.isDone() && !answer.isCompletedExceptionally()
+                    ? OptionalInt.of(answer.join())
+                    : OptionalInt.empty();
+        }
+
+        /** Returns the highest level that all replicas support, or 0 if a replica did not respond. */
+        int common() {
+            return answers.keySet().stream()
+                    .mapToInt(member -> of(member).orElse(0))
+                    .min()
+                    .orElse(0);
+        }
+    }
+
+    /**
+     * Creates the upgrader.
+     *
+     * @param inUse whether the group has data for which a rollback must remain possible; if not, the level rises
+     *     immediately
+     */
+    public FeatureLevelUpgrader(
+            RaftNode raft,
+            CommandProposer proposals,
+            FeatureLevel level,
+            FeatureLevelHold hold,
+            BooleanSupplier inUse,
+            InstantSource clock,
+            LongSupplier nanoClock) {
+        this.raft = raft;
+        this.proposals = proposals;
+        this.level = level;
+        this.hold = hold;
+        this.inUse = inUse;
+        this.clock = clock;
+        this.nanoClock = nanoClock;
+        this.askedNanos = nanoClock.getAsLong() - POLL_INTERVAL.toNanos();
+    }
+
+    /** Returns the remaining time until the level rises automatically, or empty if no upgrade is pending. */
+    public Optional<Duration> risesIn() {
+        return risesIn;
+    }
+
+    /**
+     * Raises the level without the waiting period, if all members support a higher one. A later {@link #check}
+     * completes the future.
+     */
+    public CompletableFuture<Outcome> raiseNow() {
+        CompletableFuture<Outcome> wish = new CompletableFuture<>();
+        requests.add(wish);
+        return wish;
+    }
+
+    /**
+     * Adds a replica if it supports the group's feature level. The level does not rise while the replica is being
+     * added.
+     *
+     * @param known the level that the new replica advertises
+     * @return the result of {@code add}, or empty if the replica's level is too low
+     */
+    public Optional<CompletableFuture<RaftAdminResult>> admit(
+            int known, Supplier<CompletableFuture<RaftAdminResult>> add) {
+        joiningReplicas.incrementAndGet();
+        if (known < Math.max(level.current(), proposed)) {
+            joiningReplicas.decrementAndGet();
+            return Optional.empty();
+        }
+        return Optional.of(add.get().whenComplete((result, failure) -> joiningReplicas.decrementAndGet()));
+    }
+
+    /**
+     * Polls the members and raises the level when it is due. Call it frequently.
+     *
+     * @param ask requests the feature level of another member
+     */
+    public void check(Function<ReplicaId, CompletableFuture<Integer>> ask) {
+        RaftStatus status = raft.status();
+        Optional<Members> members = status.leading()
+                ? status.membership().map(membership -> new Members(status.term(), membership))
+                : Optional.empty();
+        if (!members.equals(counted)) {
+            counted = members;
+            steadySinceNanos.clear();
+            round = Optional.empty();
+            risesIn = Optional.empty();
+        }
+        if (members.isEmpty()) {
+            completeRequests(new Outcome.NotLeader(status.leader()));
+            return;
+        }
+        if (level.current() >= Feature.LEVEL_SUPPORTED) {
+            risesIn = Optional.empty();
+            completeRequests(new Outcome.Newest(level.current()));
+            return;
+        }
+        long now = nanoClock.getAsLong();
+        if (round.isEmpty()
+                && (!requests.isEmpty() || now - askedNanos >= interval().toNanos())) {
+            askedNanos = now;
+            round = Optional.of(begin(members.get(), status, now, ask));
+        }
+        if (round.isPresent() && round.get().over(now)) {
+            PollRound over = round.get();
+            round = Optional.empty();
+            if (proposed <= level.current()) {
+                count(over, status, now);
+            }
+        }
+    }
+
+    private Duration interval() {
+        return inUse.getAsBoolean() ? POLL_INTERVAL : FIRST_INTERVAL;
+    }
+
+    private PollRound begin(
+            Members members, RaftStatus status, long now, Function<ReplicaId, CompletableFuture<Integer>> ask) {
+        Map<ReplicaId, CompletableFuture<Integer>> answers = new TreeMap<>();
+        for (RaftMember member : members.membership().members()) {
+            answers.put(
+                    member.id(),
+                    member.id().equals(status.self())
+                            ? CompletableFuture.completedFuture(hold.level())
+                            : ask.apply(member.id()));
+        }
+        return new PollRound(status.lastIndex(), now, answers);
+    }
+
+    private void count(PollRound over, RaftStatus status, long now) {
+        int common = over.common();
+        OptionalInt next = OptionalInt.empty();
+        boolean atOnce = !requests.isEmpty() || !inUse.getAsBoolean();
+        risesIn = Optional.empty();
+        for (int higher = level.current() + 1; higher <= Feature.LEVEL_SUPPORTED; higher++) {
+            if (higher > common) {
+                steadySinceNanos.remove(higher);
+                continue;
+            }
+            steadySinceNanos.putIfAbsent(higher, over.begunNanos());
+            long leftNanos = STEADY.toNanos() - (now - steadySinceNanos.getOrDefault(higher, now));
+            if (atOnce || leftNanos <= 0) {
+                next = OptionalInt.of(higher);
+            } else if (risesIn.isEmpty()) {
+                risesIn = Optional.of(Duration.ofNanos(leftNanos));
+            }
+        }
+        // The log must be committed up to the start of the round. Otherwise a pending membership change could add an
+        // unpolled replica.
+        if (next.isPresent() && status.commitIndex() >= over.lastIndex()) {
+            raise(next.getAsInt());
+        } else if (next.isEmpty()) {
+            completeRequests(new Outcome.Blocked(blockedReason(over)));
+        }
+    }
+
+    private void raise(int next) {
+        proposed = next;
+        if (joiningReplicas.get() > 0) {
+            proposed = 0; // Retry at the next check.
+            return;
+        }
+        proposals.propose(new RaiseFeatureLevel(clock.millis(), next), outcome -> {
+            proposed = 0;
+            if (outcome.isDone()) {
+                log.info("feature level raised; older versions can no longer open this data level={}", next);
+                completeRequests(new Outcome.Raised(next));
+            } else {
+                log.warn(
+                        "the feature level was not raised, retrying at the next check level={} result={}",
+                        next,
+                        outcome);
+            }
+        });
+    }
+
+    private String blockedReason(PollRound over) {
+        List<String> reasons = new ArrayList<>();
+        over.answers().forEach((member, answer) -> {
+            OptionalInt known = over.of(member);
+            if (known.isEmpty()) {
+                reasons.add("replica " + member
+                        + " does not respond: start it, or remove it from the group with 'argosy raft remove --replica "
+                        + member + "'");
+            } else if (known.getAsInt() <= level.current()) {
+                reasons.add("replica " + member + " supports only level " + known.getAsInt()
+                        + ": upgrade it or, if it is held at that level, release the hold with 'argosy raft features"
+                        + " --hold " + Feature.LEVEL_SUPPORTED + "'");
+            }
+        });
+        return "the group stays at feature level " + level.current() + "; " + String.join("; ", reasons);
+    }
+
+    private void completeRequests(Outcome outcome) {
+        for (CompletableFuture<Outcome> wish = requests.poll(); wish != null; wish = requests.poll()) {
+            wish.complete(outcome);
+        }
+    }
+}

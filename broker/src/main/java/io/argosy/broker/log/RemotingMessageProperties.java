@@ -1,0 +1,55 @@
+package io.argosy.broker.log;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.UnknownFieldSet.Field;
+import io.argosy.proto.v1.ClassicPart;
+import io.argosy.proto.v1.ClassicProperty;
+import io.argosy.proto.v2.Message;
+import java.util.List;
+import java.util.Optional;
+
+/** Reads and writes the {@link ClassicPart} of a stored message: the data of remoting clients that has no other field. */
+public final class RemotingMessageProperties {
+
+    /** The number of the unknown field that holds the part. */
+    private static final int FIELD = 1000;
+
+    private RemotingMessageProperties() {}
+
+    /** Returns the part of the message, or an empty part if it has none. */
+    public static ClassicPart of(Message message) {
+        List<ByteString> parts = message.getUnknownFields().getField(FIELD).getLengthDelimitedList();
+        try {
+            return parts.isEmpty() ? ClassicPart.getDefaultInstance() : ClassicPart.parseFrom(parts.get(0));
+        } catch (InvalidProtocolBufferException e) {
+            return ClassicPart.getDefaultInstance(); // A gRPC client may use this field number for something else.
+        }
+    }
+
+    /** Replaces the part of the message, and returns the builder. */
+    public static Message.Builder set(Message.Builder message, ClassicPart part) {
+        Field field = Field.newBuilder().addLengthDelimited(part.toByteString()).build();
+        return message.setUnknownFields(
+                message.getUnknownFields().toBuilder().addField(FIELD, field).build());
+    }
+
+    /** Returns the value of a property in the part of the message. */
+    public static Optional<String> property(Message message, String name) {
+        return of(message).getPropertiesList().stream()
+                .filter(property -> property.getName().equals(name))
+                .map(ClassicProperty::getValue)
+                .findFirst();
+    }
+
+    /** Returns the message with a {@code reconsumeTimes} of 0, so that consumers have all their attempts again. */
+    public static Message resetRetryCount(Message message) {
+        ClassicPart part = of(message);
+        return part.getReconsumeTimes() == 0
+                ? message
+                : set(
+                                message.toBuilder(),
+                                part.toBuilder().clearReconsumeTimes().build())
+                        .build();
+    }
+}

@@ -1,0 +1,50 @@
+package io.argosy.broker.log.search;
+
+import io.argosy.wire.batch.BytesHash;
+import java.nio.ByteBuffer;
+
+/** A Bloom filter of 64-bit hashes, with a false positive rate of one in several hundred. */
+final class BloomFilter {
+
+    private static final int BITS_PER_MARK = 12;
+    private static final int PROBES = 8;
+
+    private BloomFilter() {}
+
+    /** Builds a filter from the first {@code count} hashes in {@code marks}, which may contain duplicates. */
+    static ByteBuffer of(long[] marks, int count) {
+        ByteBuffer bits = ByteBuffer.allocate(Math.max(8, (count * BITS_PER_MARK + 7) / 8));
+        long size = bits.capacity() * 8L;
+        for (int i = 0; i < count; i++) {
+            long step = BytesHash.mix(marks[i]) | 1;
+            for (int probe = 0; probe < PROBES; probe++) {
+                long bit = Long.remainderUnsigned(marks[i] + probe * step, size);
+                int at = (int) (bit >>> 3);
+                bits.put(at, (byte) (bits.get(at) | 1 << (bit & 7)));
+            }
+        }
+        return bits;
+    }
+
+    /** Returns a filter that matches every hash. */
+    static ByteBuffer all() {
+        return ByteBuffer.allocate(8).putLong(0, -1);
+    }
+
+    /**
+     * Returns whether the filter may contain the hash.
+     *
+     * @param bits a filter built by {@link #of}, from the buffer's position to its limit
+     */
+    static boolean mayHave(ByteBuffer bits, long mark) {
+        long size = bits.remaining() * 8L;
+        long step = BytesHash.mix(mark) | 1;
+        for (int probe = 0; probe < PROBES; probe++) {
+            long bit = Long.remainderUnsigned(mark + probe * step, size);
+            if ((bits.get(bits.position() + (int) (bit >>> 3)) & 1 << (bit & 7)) == 0) {
+                return false;
+            }
+        }
+        return true;
+    }
+}

@@ -1,0 +1,172 @@
+package io.argosy.broker.log.search;
+
+import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.ConditionalEnqueue;
+import io.argosy.broker.state.command.EnqueueCondition;
+import io.argosy.broker.state.command.EnqueuePendingCompact;
+import io.argosy.broker.state.command.PublishBatch;
+import io.argosy.broker.state.command.PublishMultiQueue;
+import io.argosy.broker.state.command.StorePending;
+import io.argosy.broker.state.command.StorePendingCompact;
+import io.argosy.broker.state.message.CompactBatchExpander;
+import io.argosy.broker.state.topic.TopicCatalog;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.raft.EntryType;
+import io.argosy.raft.LogEntry;
+import io.argosy.wire.batch.CompactBatch;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.IntFunction;
+import java.util.function.Supplier;
+
+/**
+ * Extracts the messages that match a search from a log entry.
+ *
+ * @param topics resolves topic names, which compact batches do not store
+ */
+record EntryMessageExtractor(TopicCatalog topics) {
+
+    /**
+     * Passes the entry's matching messages to {@code found}, in order. It does not check whether they were actually
+     * enqueued.
+     */
+    void find(LogEntry entry, SearchMatcher wanted, Consumer<MessageOccurrence> found) {
+        if (entry.type() != EntryType.COMMAND) {
+            return;
+        }
+        ByteBuffer payload = entry.payload();
+        switch (Command.kindOf(payload)) {
+            case PUBLISH ->
+                single(entry, PublishBatch.of(payload), Optional.empty(), none -> Optional.empty(), wanted, found);
+            case PUBLISH_COMPACT ->
+                compact(entry, CompactBatch.of(payload), 0, Optional::empty, none -> Optional.empty(), wanted, found);
+            case PUBLISH_MULTI -> {
+                int firstOrdinal = 0;
+                for (CompactBatch batch : PublishMultiQueue.decode(payload).batches()) {
+                    compact(entry, batch, firstOrdinal, Optional::empty, none -> Optional.empty(), wanted, found);
+                    firstOrdinal += batch.count();
+                }
+            }
+            case HOLD_COMPACT -> {
+                StorePendingCompact hold = StorePendingCompact.decode(payload);
+                compact(
+                        entry,
+                        hold.batch(),
+                        0,
+                        Optional::empty,
+                        ordinal -> Optional.of(hold.until(ordinal)),
+                        wanted,
+                        found);
+            }
+            case RELEASE_COMPACT -> {
+                EnqueuePendingCompact release = EnqueuePendingCompact.decode(payload);
+                compact(
+                        entry,
+                        release.batch(),
+                        0,
+                        () -> Optional.of(release.cause()),
+                        none -> Optional.empty(),
+                        wanted,
+                        found);
+            }
+            case HOLD -> {
+                StorePending hold = StorePending.decode(payload);
+                single(
+                        entry,
+                        hold.messages(),
+                        Optional.empty(),
+                        ordinal -> Optional.of(hold.conditions().get(ordinal)),
+                        wanted,
+                        found);
+            }
+            case RELEASE -> {
+                ConditionalEnqueue release = ConditionalEnqueue.decode(payload);
+                single(
+                        entry,
+                        release.messages(),
+                        Optional.of(release.cause()),
+                        none -> Optional.empty(),
+                        wanted,
+                        found);
+            }
+            default -> {
+                // Other commands contain no messages.
+            }
+        }
+    }
+
+    private static void single(
+            LogEntry entry,
+            PublishBatch batch,
+            Optional<ConditionalEnqueue.Cause> cause,
+            IntFunction<Optional<EnqueueCondition>> until,
+            SearchMatcher wanted,
+            Consumer<MessageOccurrence> found) {
+        List<ConditionalEnqueue.QueueTarget> places = cause.filter(ConditionalEnqueue.AtomicSend.class::isInstance)
+                .map(together -> ((ConditionalEnqueue.AtomicSend) together).targets())
+                .orElseGet(() ->
+                        List.of(new ConditionalEnqueue.QueueTarget(batch.topicId(), batch.queueId(), batch.count())));
+        ByteBuffer bytes = batch.encode();
+        int position = batch.messagesPosition();
+        int ordinal = 0;
+        for (ConditionalEnqueue.QueueTarget place : places) {
+            for (int left = place.count(); left > 0; left--) {
+                int length = batch.messageLength(ordinal);
+                if (wanted.matches(bytes, position, length, place.topicId())) {
+                    ByteBuffer own = ByteBuffer.allocate(length)
+                            .put(bytes.slice(position, length))
+                            .flip();
+                    found.accept(new MessageOccurrence(
+                            entry.index(),
+                            entry.term(),
+                            ordinal,
+                            batch.timestampMillis(),
+                            place.topicId(),
+                            place.queueId(),
+                            until.apply(ordinal),
+                            cause,
+                            own));
+                }
+                position += length;
+                ordinal++;
+            }
+        }
+    }
+
+    /**
+     * Finds the matches in a compact batch. Finds none if the topic is deleted or the bodies cannot be decompressed.
+     *
+     * @param firstOrdinal the ordinal of the batch's first message within the entry
+     */
+    private void compact(
+            LogEntry entry,
+            CompactBatch batch,
+            int firstOrdinal,
+            Supplier<Optional<ConditionalEnqueue.Cause>> cause,
+            IntFunction<Optional<EnqueueCondition>> until,
+            SearchMatcher wanted,
+            Consumer<MessageOccurrence> found) {
+        List<Integer> ordinals = new ArrayList<>();
+        wanted.findIn(batch, ordinals::add);
+        if (ordinals.isEmpty()) {
+            return;
+        }
+        Optional<CompactBatchExpander> expansion = topics.topic(batch.topicId())
+                .map(TopicView::name)
+                .flatMap(name -> batch.openBodies().map(bodies -> new CompactBatchExpander(batch, bodies, name)));
+        Optional<ConditionalEnqueue.Cause> why = cause.get();
+        expansion.ifPresent(open -> ordinals.forEach(ordinal -> found.accept(new MessageOccurrence(
+                entry.index(),
+                entry.term(),
+                firstOrdinal + ordinal,
+                Command.timestampMillisOf(entry.payload()),
+                batch.topicId(),
+                batch.queueId(),
+                until.apply(ordinal),
+                why,
+                open.message(ordinal)))));
+    }
+}

@@ -1,0 +1,23 @@
+package io.argosy.broker.log.search;
+
+/**
+ * A range of the log that one Bloom filter covers.
+ *
+ * @param from the index of the first entry
+ * @param to the index of the last entry
+ * @param firstMillis the earliest command timestamp; 0 if the range has no command
+ * @param lastMillis the latest command timestamp
+ * @param logBytes the total size of the entries
+ * @param place the location of the filter on disk
+ */
+record IndexedLogRange(long from, long to, long firstMillis, long lastMillis, long logBytes, FilterLocation place) {
+
+    /**
+     * The location of a Bloom filter in an index file.
+     *
+     * @param file the number in the file's name
+     * @param position the byte position of the filter, which is followed by the commit times
+     * @param keysByTopic whether the filter has the first format, in which a key's hash depends on the topic
+     */
+    record FilterLocation(long file, long position, int filterBytes, int momentsBytes, int crc, boolean keysByTopic) {}
+}

@@ -1,0 +1,216 @@
+package io.argosy.broker.log.search;
+
+import io.argosy.broker.log.MessageLog;
+import io.argosy.raft.LogEntry;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
+
+/** Scans the log range by range, skipping the ranges whose Bloom filter excludes a match. Not thread-safe. */
+final class IndexedLogScanner {
+
+    /** The initial number of entries per step where no filter exists. It starts small, because entries may be large. */
+    private static final int STRIDE_MIN = 64;
+
+    private static final int STRIDE_MAX = 4096;
+    private static final long STRIDE_BYTES = 1 << 20;
+
+    /** The maximum number of messages buffered to return them newest first: one page. */
+    private static final int HELD_MAX = 1000;
+
+    private static final long HELD_BYTES_MAX = SearchPageBuilder.BYTES_MAX;
+
+    /**
+     * An inclusive range of log indexes.
+     *
+     * @param part the indexed range whose filter covers these entries; empty if there is none
+     */
+    private record ScanRange(long from, long to, Optional<IndexedLogRange> part) {}
+
+    private final LogIndexer index;
+    private final LogScan scan;
+    private final BooleanSupplier over;
+    private int stride = STRIDE_MIN;
+
+    /**
+     * Creates a search.
+     *
+     * @param over tests whether the time or byte budget is exhausted
+     */
+    IndexedLogScanner(LogIndexer index, MessageLog log, Predicate<LogScan> over) {
+        this.index = index;
+        this.scan = new LogScan(log);
+        this.over = () -> over.test(scan);
+    }
+
+    LogScan scan() {
+        return scan;
+    }
+
+    /** Returns whether the time or byte budget is exhausted. */
+    boolean isOver() {
+        return over.getAsBoolean();
+    }
+
+    /**
+     * Visits the entries in [from, to] in order, skipping the ranges that {@code sieve} excludes.
+     *
+     * @return the index at which to resume if the budget ran out; empty if the scan finished or the visitor stopped it
+     */
+    Optional<Long> entries(
+            long from, long to, Predicate<SearchIndexFiles.FilterData> sieve, Predicate<LogEntry> visitor) {
+        long at = from;
+        while (at <= to) {
+            ScanRange span = after(at, to);
+            if (mayHave(span, sieve) && !visit(span, span.to, visitor)) {
+                return Optional.empty();
+            }
+            at = span.to + 1;
+            if (at <= to && over.getAsBoolean()) {
+                return Optional.of(at);
+            }
+        }
+        return Optional.empty();
+    }
+
+    /**
+     * Visits the matching messages between two positions, newest first if {@code to} is lower than {@code from}.
+     *
+     * @param visitor returns false to stop the search
+     * @return the position at which to resume if the budget ran out
+     */
+    Optional<SearchPosition> messages(
+            EntryMessageExtractor messages,
+            SearchMatcher wanted,
+            SearchPosition from,
+            SearchPosition to,
+            Predicate<MessageOccurrence> visitor) {
+        return from.compareTo(to) <= 0
+                ? upwards(messages, wanted, from, to, visitor)
+                : downwards(messages, wanted, from, to, visitor);
+    }
+
+    private Optional<SearchPosition> upwards(
+            EntryMessageExtractor messages,
+            SearchMatcher wanted,
+            SearchPosition from,
+            SearchPosition to,
+            Predicate<MessageOccurrence> visitor) {
+        boolean[] enough = {false};
+        return entries(from.logIndex(), to.logIndex(), wanted::mayBeIn, entry -> {
+                    messages.find(entry, wanted, each -> {
+                        if (!enough[0]
+                                && each.position().compareTo(from) > 0
+                                && each.position().compareTo(to) < 0) {
+                            enough[0] = !visitor.test(each);
+                        }
+                    });
+                    return !enough[0];
+                })
+                .map(SearchPosition::before);
+    }
+
+    private Optional<SearchPosition> downwards(
+            EntryMessageExtractor messages,
+            SearchMatcher wanted,
+            SearchPosition from,
+            SearchPosition to,
+            Predicate<MessageOccurrence> visitor) {
+        long at = from.logIndex();
+        while (at >= to.logIndex()) {
+            ScanRange span = before(at, to.logIndex());
+            SearchPosition below = from;
+            boolean more = mayHave(span, wanted::mayBeIn);
+            while (more) {
+                NewestMatches newest = newest(messages, wanted, span, to, below);
+                while (!newest.held.isEmpty()) {
+                    MessageOccurrence next = newest.held.removeLast();
+                    below = next.position();
+                    if (!visitor.test(next)) {
+                        return Optional.empty();
+                    }
+                }
+                more = newest.left;
+                if (more && over.getAsBoolean()) {
+                    return Optional.of(below);
+                }
+            }
+            at = span.from - 1;
+            if (at >= to.logIndex() && over.getAsBoolean()) {
+                return Optional.of(SearchPosition.after(at));
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** A bounded buffer of the last matches before a position, in log order. It always keeps at least one match. */
+    private static final class NewestMatches {
+        final Deque<MessageOccurrence> held = new ArrayDeque<>();
+        long bytes;
+        /** Whether older matches were evicted from the buffer. */
+        boolean left;
+
+        void add(MessageOccurrence next) {
+            held.addLast(next);
+            bytes += next.bytes().remaining();
+            while (held.size() > HELD_MAX || (bytes > HELD_BYTES_MAX && held.size() > 1)) {
+                bytes -= held.removeFirst().bytes().remaining();
+                left = true;
+            }
+        }
+    }
+
+    private NewestMatches newest(
+            EntryMessageExtractor messages,
+            SearchMatcher wanted,
+            ScanRange span,
+            SearchPosition after,
+            SearchPosition below) {
+        NewestMatches newest = new NewestMatches();
+        visit(span, Math.min(span.to, below.logIndex()), entry -> {
+            messages.find(entry, wanted, each -> {
+                if (each.position().compareTo(after) > 0 && each.position().compareTo(below) < 0) {
+                    newest.add(each);
+                }
+            });
+            return true;
+        });
+        return newest;
+    }
+
+    private boolean visit(ScanRange span, long to, Predicate<LogEntry> visitor) {
+        long before = scan.bytes();
+        boolean all = scan.visit(span.from, to, visitor);
+        if (span.part.isEmpty()) {
+            stride = scan.bytes() - before < STRIDE_BYTES ? Math.min(STRIDE_MAX, 2 * stride) : STRIDE_MIN;
+        }
+        return all;
+    }
+
+    private ScanRange after(long at, long last) {
+        Map.Entry<Long, IndexedLogRange> part = index.files().parts().floorEntry(at);
+        if (part != null && part.getValue().to() >= at) {
+            return new ScanRange(at, Math.min(last, part.getValue().to()), Optional.of(part.getValue()));
+        }
+        Long next = index.files().parts().higherKey(at);
+        long end = Math.min(last, at + stride - 1);
+        return new ScanRange(at, next == null ? end : Math.min(end, next - 1), Optional.empty());
+    }
+
+    private ScanRange before(long at, long first) {
+        Map.Entry<Long, IndexedLogRange> part = index.files().parts().floorEntry(at);
+        if (part != null && part.getValue().to() >= at) {
+            return new ScanRange(Math.max(first, part.getKey()), at, Optional.of(part.getValue()));
+        }
+        long begin = Math.max(first, at - stride + 1);
+        return new ScanRange(
+                part == null ? begin : Math.max(begin, part.getValue().to() + 1), at, Optional.empty());
+    }
+
+    private boolean mayHave(ScanRange span, Predicate<SearchIndexFiles.FilterData> sieve) {
+        return span.part.flatMap(index.files()::data).map(sieve::test).orElse(true);
+    }
+}

@@ -1,0 +1,440 @@
+package io.argosy.broker.log.search;
+
+import io.argosy.broker.log.search.MessageHistory.Event;
+import io.argosy.broker.log.search.MessageHistory.EventType;
+import io.argosy.broker.log.search.MessageHistory.QueuePosition;
+import io.argosy.broker.state.command.CancelPendingMessage;
+import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.ConditionalEnqueue;
+import io.argosy.broker.state.command.EnqueueCondition;
+import io.argosy.broker.state.group.ConsumeCommand;
+import io.argosy.broker.state.group.ConsumeCommand.QueueChange;
+import io.argosy.broker.state.group.Lease;
+import io.argosy.broker.state.group.ProgressChange;
+import io.argosy.broker.state.message.MessageScanner;
+import io.argosy.broker.state.queue.QueueIndex;
+import io.argosy.raft.EntryType;
+import io.argosy.raft.LogEntry;
+import io.argosy.server.session.ClientKey;
+import io.argosy.wire.name.DeadLetterProperties;
+import io.argosy.wire.name.ResourceNames;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.stream.LongStream;
+
+/**
+ * Collects the events of one message from the log: first the entries that contain the message, then what consumer
+ * groups did with it.
+ */
+final class MessageEventCollector {
+
+    private static final int EVENTS_MAX = 2000;
+
+    /** The maximum delay between an entry and the evidence of its commit. Later evidence is too imprecise to report. */
+    private static final long PROOF_MILLIS_MAX = 1000;
+
+    /** The events after which a group is finished with a message, unless its offset is reset. */
+    private static final Set<EventType> DONE =
+            EnumSet.of(EventType.ACKNOWLEDGED, EventType.PASSED_OVER, EventType.DEAD_LETTER);
+
+    private static final Lease NO_LEASE = new Lease(0, 0, 0, "", 0, false);
+
+    /** A consumer group and one queue position of the message. */
+    record GroupPosition(String group, QueuePosition place) {}
+
+    private final MessageSearch messages;
+    private final IndexedLogScanner search;
+    private final List<Event> events = new ArrayList<>();
+    private final Set<QueuePosition> places = new HashSet<>();
+    private final Map<QueuePosition, String> targetGroups = new HashMap<>();
+    /** The occurrences in which the message became pending, by ticket. */
+    private final Map<Long, MessageOccurrence> waiting = new HashMap<>();
+
+    private final Map<GroupPosition, Lease> leases = new HashMap<>();
+
+    /** The index of the last entry in which an operator changed the group's offset. */
+    private final Map<GroupPosition, Long> moves = new HashMap<>();
+
+    private final MessageScanner scan = new MessageScanner();
+    private Optional<ByteBuffer> message = Optional.empty();
+    private long first = Long.MAX_VALUE;
+    private boolean whole = true;
+
+    MessageEventCollector(MessageSearch messages) {
+        this.messages = messages;
+        this.search = messages.deadlineSearch();
+    }
+
+    Optional<ByteBuffer> message() {
+        return message;
+    }
+
+    Set<QueuePosition> places() {
+        return places;
+    }
+
+    boolean isWhole() {
+        return whole;
+    }
+
+    long readBytes() {
+        return search.scan().bytes();
+    }
+
+    /** Returns the events in log order. */
+    List<Event> events() {
+        return events.stream()
+                .sorted(Comparator.comparing(Event::logIndex))
+                .map(event -> event.group().isEmpty() ? withCommitTime(event) : event)
+                .toList();
+    }
+
+    /**
+     * Sets the event's commit time from the earliest evidence: this replica applied the entry, or the message was
+     * delivered, which happens only after a commit. Late evidence is ignored, because it can be minutes off on a
+     * replica that was down.
+     */
+    private Event withCommitTime(Event event) {
+        LongStream taken = events.stream()
+                .filter(other ->
+                        other.logIndex() > event.logIndex() && !other.group().isEmpty())
+                .mapToLong(Event::millis);
+        return event.committedBy(LongStream.concat(taken, event.committedMillis().stream())
+                .filter(proof -> proof >= event.millis() && proof - event.millis() <= PROOF_MILLIS_MAX)
+                .min());
+    }
+
+    void collect(String id) {
+        long last = messages.applied();
+        // If the client's clock was wrong, the message was stored before the time in its ID, so fall back to the whole
+        // log.
+        for (SearchPosition from : List.of(SearchPosition.before(messages.earliestIndex(id)), MessageSearch.ORIGIN)) {
+            if (message.isEmpty()) {
+                whole = messages.visit(
+                                search, SearchMatcher.id(id), from, SearchPosition.after(last), this::onOccurrence)
+                        .isEmpty();
+            }
+        }
+        if (message.isEmpty()) {
+            return;
+        }
+        Set<Long> marks = new HashSet<>();
+        places.forEach(place -> {
+            marks.add(SearchIndexHashes.ofPlace(place.topicId(), place.queueId(), place.offset()));
+            marks.add(SearchIndexHashes.ofQueue(place.topicId(), place.queueId()));
+        });
+        waiting.keySet().forEach(ticket -> marks.add(SearchIndexHashes.ofTicket(ticket)));
+        whole &= search.entries(Math.max(first, messages.first()), last, part -> part.mayHaveAny(marks), entry -> {
+                    onEntry(entry);
+                    return events.size() < EVENTS_MAX;
+                })
+                .isEmpty();
+        whole &= events.size() < EVENTS_MAX && search.scan().damaged() == 0;
+    }
+
+    /**
+     * Returns whether the consumer group receives the copy at this position, which may have been redriven to another
+     * group.
+     */
+    boolean isFor(String group, QueuePosition place) {
+        return targetGroups.getOrDefault(place, group).equals(group);
+    }
+
+    // Pass 1: the entries that contain the message.
+
+    private boolean onOccurrence(MessageOccurrence appearance) {
+        boolean repeated = !events.isEmpty()
+                && appearance
+                        .cause()
+                        .filter(ConditionalEnqueue.AtomicSend.class::isInstance)
+                        .isPresent();
+        if (appearance.cause().isPresent()
+                && !repeated
+                && wasRejected(
+                        appearance.topicId(), appearance.queueId(), appearance.logIndex(), appearance.ordinal())) {
+            return true;
+        }
+        if (message.isEmpty()) {
+            message = Optional.of(appearance.bytes());
+        }
+        first = Math.min(first, appearance.logIndex());
+        if (appearance.until().isPresent()) {
+            waiting.put(appearance.ticket(), appearance.withoutBytes());
+            EnqueueCondition until = appearance.until().get();
+            add(
+                    appearance,
+                    until instanceof EnqueueCondition.Time ? EventType.WAITS_FOR_TIME : EventType.WAITS_FOR_COMMIT,
+                    QueuePosition.NONE,
+                    until instanceof EnqueueCondition.Time time ? time.millis() : 0);
+            return events.size() < EVENTS_MAX;
+        }
+        OptionalLong offset = messages.stored()
+                .queues()
+                .offsetOf(appearance.topicId(), appearance.queueId(), appearance.logIndex(), appearance.ordinal());
+        if (offset.isPresent()) {
+            QueuePosition place = new QueuePosition(appearance.topicId(), appearance.queueId(), offset.getAsLong());
+            places.add(place);
+            if (appearance.cause().orElse(null) instanceof ConditionalEnqueue.RedriveToGroup redrive) {
+                targetGroups.put(place, redrive.targetGroup());
+            }
+        }
+        addEnqueued(appearance, offset.orElse(QueuePosition.NONE));
+        return events.size() < EVENTS_MAX;
+    }
+
+    /**
+     * Returns whether a conditional enqueue was rejected because its condition no longer held when the entry was
+     * applied. Returns false if the message may have been deleted since.
+     */
+    private boolean wasRejected(int topicId, int queueId, long logIndex, int ordinal) {
+        QueueIndex queues = messages.stored().queues();
+        if (messages.stored().topics().topic(topicId).isEmpty()
+                || queues.offsetOf(topicId, queueId, logIndex, ordinal).isPresent()) {
+            return false;
+        }
+        return queues.minOffset(topicId, queueId) == 0
+                || queues.before(topicId, queueId, queues.offsetFrom(topicId, queueId, logIndex))
+                        .isPresent();
+    }
+
+    private boolean wasRejected(LogEntry entry, ConditionalEnqueue.AtomicSend together) {
+        return together.targets().stream()
+                .filter(place -> place.count() > 0)
+                .findFirst()
+                .filter(place -> wasRejected(place.topicId(), place.queueId(), entry.index(), 0))
+                .isPresent();
+    }
+
+    private void addEnqueued(MessageOccurrence appearance, long offset) {
+        ConditionalEnqueue.Cause cause = appearance.cause().orElse(null);
+        if (cause instanceof ConditionalEnqueue.PendingDue) {
+            boolean timed = scan.scan(appearance.bytes()) && scan.hasDeliveryTimestamp();
+            add(appearance, timed ? EventType.CAME_DUE : EventType.COMMITTED, offset, 0);
+        } else if (cause != null && cause.movedMessage().isPresent()) {
+            ConditionalEnqueue.LeasedMessage settled = cause.movedMessage().get();
+            String group = settled.group();
+            boolean letter = !group.startsWith(ResourceNames.REDRIVE_PREFIX);
+            events.add(new Event(
+                    letter ? EventType.DEAD_LETTER : EventType.SENT_BACK,
+                    appearance.timestampMillis(),
+                    appearance.logIndex(),
+                    appearance.term(),
+                    new QueuePosition(settled.topicId(), settled.queueId(), settled.offset()),
+                    Optional.of(new QueuePosition(appearance.topicId(), appearance.queueId(), offset)),
+                    letter ? group : group.substring(ResourceNames.REDRIVE_PREFIX.length()),
+                    "",
+                    0,
+                    0,
+                    letter ? property(appearance.bytes(), DeadLetterProperties.REASON) : "",
+                    letter ? property(appearance.bytes(), DeadLetterProperties.FAILURE) : "",
+                    false,
+                    OptionalLong.empty()));
+        } else {
+            boolean again = offset == QueuePosition.NONE && !events.isEmpty();
+            add(appearance, again ? EventType.SENT_AGAIN : EventType.STORED, offset, 0);
+        }
+    }
+
+    private void add(MessageOccurrence appearance, EventType what, long offset, long untilMillis) {
+        events.add(new Event(
+                what,
+                appearance.timestampMillis(),
+                appearance.logIndex(),
+                appearance.term(),
+                new QueuePosition(appearance.topicId(), appearance.queueId(), offset),
+                Optional.empty(),
+                "",
+                "",
+                0,
+                untilMillis,
+                "",
+                "",
+                false,
+                messages.index().committedBy(appearance.logIndex())));
+    }
+
+    private String property(ByteBuffer bytes, String name) {
+        String[] found = {""};
+        if (scan.scan(bytes)) {
+            scan.userProperties((in, keyAt, keyLength, valueAt, valueLength) -> {
+                if (text(in, keyAt, keyLength).equals(name)) {
+                    found[0] = text(in, valueAt, valueLength);
+                }
+                return true;
+            });
+        }
+        return found[0];
+    }
+
+    private static String text(ByteBuffer bytes, int position, int length) {
+        return StandardCharsets.UTF_8.decode(bytes.slice(position, length)).toString();
+    }
+
+    // Pass 2: consumption events, recalls and rollbacks.
+
+    private void onEntry(LogEntry entry) {
+        if (entry.type() != EntryType.COMMAND) {
+            return;
+        }
+        ByteBuffer payload = entry.payload();
+        switch (Command.kindOf(payload)) {
+            case CONSUME ->
+                ConsumeCommand.decode(payload)
+                        .changes()
+                        .forEach(change -> places.stream()
+                                .filter(place -> place.topicId()
+                                                == change.queue().topicId()
+                                        && place.queueId() == change.queue().queueId())
+                                .forEach(place -> changed(entry, place, change)));
+            case WITHDRAW -> {
+                MessageOccurrence held =
+                        waiting.get(CancelPendingMessage.decode(payload).ticket());
+                if (held != null) {
+                    add(
+                            entry,
+                            EventType.WITHDRAWN,
+                            new QueuePosition(held.topicId(), held.queueId(), QueuePosition.NONE),
+                            "");
+                }
+            }
+            case RELEASE -> {
+                if (ConditionalEnqueue.decode(payload).cause() instanceof ConditionalEnqueue.AtomicSend together
+                        && together.settled().stream().anyMatch(done -> places.contains(placeOf(done)))
+                        && !wasRejected(entry, together)) {
+                    together.settled().forEach(done -> {
+                        QueuePosition place = placeOf(done);
+                        if (places.contains(place)) {
+                            add(entry, EventType.ACKNOWLEDGED, place, done.group());
+                        }
+                    });
+                }
+            }
+            default -> {
+                // Other commands do not affect stored messages.
+            }
+        }
+    }
+
+    private static QueuePosition placeOf(ConditionalEnqueue.LeasedMessage done) {
+        return new QueuePosition(done.topicId(), done.queueId(), done.offset());
+    }
+
+    private void changed(LogEntry entry, QueuePosition place, QueueChange changed) {
+        ProgressChange change = changed.change();
+        GroupPosition reader = new GroupPosition(changed.queue().group(), place);
+        long offset = place.offset();
+        if (change instanceof ProgressChange.Leased leased) {
+            if (offset >= leased.first() && offset < leased.first() + leased.count()) {
+                leased(entry, reader, leased.lease());
+            }
+        } else if (change instanceof ProgressChange.Acked acked) {
+            if (offset >= acked.first() && offset < acked.first() + acked.count()) {
+                Lease lease = leases.remove(reader);
+                // An acknowledgement without a delivery means that filters skipped the message. An offset change also
+                // counts as a skip.
+                if (lease == null || moves.getOrDefault(reader, 0L) == entry.index()) {
+                    passedOver(entry, reader);
+                } else {
+                    add(entry, EventType.ACKNOWLEDGED, place, reader.group);
+                }
+            }
+        } else if (change instanceof ProgressChange.OffsetReset sought) {
+            moves.put(reader, entry.index());
+            leases.remove(reader);
+            if (sought.base() > offset) {
+                passedOver(entry, reader);
+            } else if (lastStep(entry, reader)
+                    .filter(step -> step != EventType.WENT_BACK)
+                    .isPresent()) {
+                add(entry, EventType.WENT_BACK, place, reader.group);
+            }
+        } else if (change instanceof ProgressChange.Skipped skipped) {
+            moves.put(reader, entry.index());
+            if (skipped.offset() > offset) {
+                passedOver(entry, reader);
+            }
+        }
+    }
+
+    /** Records that the group skipped the message, unless the group had already finished with it. */
+    private void passedOver(LogEntry entry, GroupPosition reader) {
+        // In a FIFO queue, one skip first moves back to the oldest in-flight message and then forward, so drop that
+        // reset event.
+        events.removeIf(event -> event.logIndex() == entry.index()
+                && event.what() == EventType.WENT_BACK
+                && reader.equals(readerOf(event)));
+        if (lastStep(entry, reader).filter(DONE::contains).isEmpty()) {
+            add(entry, EventType.PASSED_OVER, reader.place, reader.group);
+        }
+    }
+
+    /** Returns the group's last event for the message up to and including the entry, or empty if there is none. */
+    private Optional<EventType> lastStep(LogEntry entry, GroupPosition reader) {
+        return events.stream()
+                .filter(event -> event.logIndex() <= entry.index() && reader.equals(readerOf(event)))
+                .reduce((one, next) -> next.logIndex() >= one.logIndex() ? next : one)
+                .map(Event::what);
+    }
+
+    private static GroupPosition readerOf(Event event) {
+        return new GroupPosition(event.group(), event.place());
+    }
+
+    private void leased(LogEntry entry, GroupPosition reader, Lease lease) {
+        if (lease.isSkipped()) {
+            passedOver(entry, reader);
+        }
+        Lease before = leases.put(reader, lease);
+        if (lease.isStale()
+                || (before == null
+                        && lease.clientId().isEmpty()
+                        && lease.failure().isEmpty())) {
+            return; // No consumer holds the message.
+        }
+        boolean same = before != null
+                && before.attempt() == lease.attempt()
+                && before.clientId().equals(lease.clientId());
+        if (same
+                && (before.visibleAtMillis() == lease.visibleAtMillis()
+                        || lease.clientId().isEmpty())) {
+            return; // The entry only confirms a delivery, or hides the message from consumers while it is moved.
+        }
+        EventType what =
+                lease.clientId().isEmpty() || lease.visibleAtMillis() <= Command.timestampMillisOf(entry.payload())
+                        ? EventType.RETURNED
+                        : same ? EventType.EXTENDED : EventType.TAKEN;
+        add(entry, what, reader.place, reader.group, lease);
+    }
+
+    private void add(LogEntry entry, EventType what, QueuePosition place, String group) {
+        add(entry, what, place, group, NO_LEASE);
+    }
+
+    private void add(LogEntry entry, EventType what, QueuePosition place, String group, Lease lease) {
+        events.add(new Event(
+                what,
+                Command.timestampMillisOf(entry.payload()),
+                entry.index(),
+                entry.term(),
+                place,
+                Optional.empty(),
+                group,
+                ClientKey.clientId(lease.clientId()),
+                lease.attempt(),
+                lease.visibleAtMillis(),
+                "",
+                lease.failure(),
+                false,
+                OptionalLong.empty()));
+    }
+}

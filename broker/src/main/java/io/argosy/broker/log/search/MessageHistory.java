@@ -1,0 +1,136 @@
+package io.argosy.broker.log.search;
+
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/**
+ * The history and current state of one message.
+ *
+ * @param message the message as it was sent; empty if no message has the ID
+ * @param events the events, in log order
+ * @param fates the state in each consumer group, for each queue position of the message
+ * @param whole whether the search covered the whole log; if not, events may be missing
+ * @param readBytes the number of log bytes read
+ */
+public record MessageHistory(
+        Optional<ByteBuffer> message, List<Event> events, List<GroupStatus> fates, boolean whole, long readBytes) {
+
+    public MessageHistory {
+        events = List.copyOf(events);
+        fates = List.copyOf(fates);
+    }
+
+    /**
+     * A current or former queue position of the message. The offset is -1 if the message is not enqueued or was
+     * deleted.
+     */
+    public record QueuePosition(int topicId, int queueId, long offset) {
+
+        static final long NONE = -1;
+    }
+
+    /** The type of an event. */
+    public enum EventType {
+        STORED,
+        /** The client sent a duplicate, which was not stored again. */
+        SENT_AGAIN,
+        WAITS_FOR_TIME,
+        WAITS_FOR_COMMIT,
+        CAME_DUE,
+        COMMITTED,
+        /** The delayed message was recalled, or the transaction was rolled back. */
+        WITHDRAWN,
+        TAKEN,
+        /** The consumer extended the invisible duration. */
+        EXTENDED,
+        /** The delivery attempt ended without an acknowledgement, and the message can be redelivered later. */
+        RETURNED,
+        ACKNOWLEDGED,
+        DEAD_LETTER,
+        SENT_BACK,
+        /** The group's offset was reset to an earlier position, so the group receives the message again. */
+        WENT_BACK,
+        /** The group skipped the message. */
+        PASSED_OVER
+    }
+
+    /**
+     * One event in the message's history.
+     *
+     * @param millis the event time, by the leader's clock
+     * @param place the message's queue position
+     * @param to the destination, if the message was dead-lettered or redriven
+     * @param group the consumer group, or empty if the event concerns none
+     * @param client the ID of the client that received the message
+     * @param untilMillis when the message is due or becomes visible again; 0 if not applicable
+     * @param failure the failure reason that the consumer reported, or empty
+     * @param last whether the failed attempt was the last one
+     * @param committedMillis when the entry was committed, if this replica knows that to within a second
+     */
+    public record Event(
+            EventType what,
+            long millis,
+            long logIndex,
+            long term,
+            QueuePosition place,
+            Optional<QueuePosition> to,
+            String group,
+            String client,
+            int attempt,
+            long untilMillis,
+            String reason,
+            String failure,
+            boolean last,
+            OptionalLong committedMillis) {
+
+        Event committedBy(OptionalLong time) {
+            return with(untilMillis, last, time);
+        }
+
+        /** Returns a copy of this {@code RETURNED} event that is marked as the last attempt. */
+        Event asLast() {
+            return with(0, true, committedMillis);
+        }
+
+        private Event with(long until, boolean isLast, OptionalLong time) {
+            return new Event(
+                    what, millis, logIndex, term, place, to, group, client, attempt, until, reason, failure, isLast,
+                    time);
+        }
+    }
+
+    /** The current state of the message in a consumer group. */
+    public enum DeliveryState {
+        UNREAD,
+        IN_WORK,
+        /** The previous attempt failed, and the message will be redelivered. */
+        COMES_AGAIN,
+        DONE,
+        /** None of the group's filters matches the message. */
+        UNWANTED,
+        PASSED_OVER,
+        DEAD_LETTER
+    }
+
+    /**
+     * The current state of the message in one consumer group.
+     *
+     * @param filters the group's filters, if none of them matches
+     * @param last whether the last attempt has failed, so that the message is about to move to the dead-letter queue
+     */
+    public record GroupStatus(
+            String group,
+            QueuePosition place,
+            DeliveryState state,
+            int attempts,
+            String client,
+            long untilMillis,
+            List<String> filters,
+            boolean last) {
+        public GroupStatus {
+            filters = List.copyOf(filters);
+        }
+    }
+}

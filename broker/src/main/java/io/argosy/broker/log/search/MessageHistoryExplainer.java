@@ -1,0 +1,172 @@
+package io.argosy.broker.log.search;
+
+import io.argosy.broker.log.search.MessageEventCollector.GroupPosition;
+import io.argosy.broker.log.search.MessageHistory.DeliveryState;
+import io.argosy.broker.log.search.MessageHistory.Event;
+import io.argosy.broker.log.search.MessageHistory.EventType;
+import io.argosy.broker.log.search.MessageHistory.GroupStatus;
+import io.argosy.broker.log.search.MessageHistory.QueuePosition;
+import io.argosy.broker.state.command.RetainedFilter;
+import io.argosy.broker.state.filter.IllegalFilterException;
+import io.argosy.broker.state.filter.MessageFilter;
+import io.argosy.broker.state.group.ConsumerGroupTable;
+import io.argosy.broker.state.group.ConsumerGroupViews.FirstUnreadOffset;
+import io.argosy.broker.state.group.GroupQueueKey;
+import io.argosy.broker.state.group.Lease;
+import io.argosy.broker.state.group.QueueProgress;
+import io.argosy.broker.state.message.MessageScanner;
+import io.argosy.server.session.ClientKey;
+import io.argosy.wire.name.ResourceNames;
+import java.nio.ByteBuffer;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BiFunction;
+import java.util.function.BiPredicate;
+
+/** Builds the history of one message: its events in the log, and its current state in each consumer group. */
+public record MessageHistoryExplainer(
+        MessageSearch messages,
+        ConsumerGroupTable progress,
+        BiFunction<String, String, Set<MessageFilter>> wanted,
+        BiPredicate<String, Integer> isLastAttempt,
+        InstantSource clock) {
+
+    /**
+     * Returns the history of the message with the given ID.
+     *
+     * @param group the only consumer group to include, or empty for all groups
+     */
+    public MessageHistory history(String id, String group) {
+        MessageEventCollector story = new MessageEventCollector(messages);
+        story.collect(id);
+        List<Event> events = story.events().stream()
+                .filter(event -> group.isEmpty()
+                        || event.group().isEmpty()
+                        || event.group().equals(group))
+                .filter(event -> event.group().isEmpty() || story.isFor(event.group(), event.place()))
+                .toList();
+        List<GroupStatus> fates = new ArrayList<>();
+        for (QueuePosition place : story.places()) {
+            Set<String> groups = new HashSet<>();
+            progress.unread(place.topicId()).stream()
+                    .map(FirstUnreadOffset::group)
+                    .filter(name ->
+                            !name.startsWith(ResourceNames.REDRIVE_PREFIX) && (group.isEmpty() || name.equals(group)))
+                    .filter(name -> story.isFor(name, place))
+                    .forEach(groups::add);
+            groups.forEach(
+                    name -> fates.add(fate(name, place, events, story.message().orElseThrow())));
+        }
+        fates.sort(Comparator.comparing(GroupStatus::group)
+                .thenComparing(fate -> fate.place().topicId())
+                .thenComparing(fate -> fate.place().offset()));
+        return new MessageHistory(
+                story.message(), withLastAttempts(events, fates), fates, story.isWhole(), story.readBytes());
+    }
+
+    /**
+     * Marks the failures of last attempts. The log records them like any other failure, so only later events show that
+     * no redelivery follows.
+     */
+    private static List<Event> withLastAttempts(List<Event> events, List<GroupStatus> fates) {
+        Set<GroupPosition> givenUp = new HashSet<>();
+        fates.stream()
+                .filter(GroupStatus::last)
+                .forEach(fate -> givenUp.add(new GroupPosition(fate.group(), fate.place())));
+        List<Event> told = new ArrayList<>(events);
+        for (int i = told.size() - 1; i >= 0; i--) {
+            Event event = told.get(i);
+            GroupPosition reader = new GroupPosition(event.group(), event.place());
+            if (event.what() == EventType.DEAD_LETTER) {
+                givenUp.add(reader);
+            } else if (givenUp.remove(reader) && event.what() == EventType.RETURNED) {
+                told.set(i, event.asLast());
+            }
+        }
+        return told;
+    }
+
+    private GroupStatus fate(String group, QueuePosition place, List<Event> events, ByteBuffer message) {
+        Optional<QueueProgress> known = progress.copyOf(new GroupQueueKey(group, place.topicId(), place.queueId()));
+        // Ignore a lease whose delivery never reached a consumer.
+        Optional<Lease> lease =
+                known.flatMap(queue -> queue.lease(place.offset())).filter(Lease::wasDelivered);
+        List<String> unwanted = unwantedBy(group, place, message);
+        if (lease.isPresent() && !lease.get().isSkipped()) {
+            Lease last = lease.get();
+            boolean works = last.isInFlight(clock.millis());
+            // A message in a dead-letter queue stays there when it fails, so it has no last attempt.
+            boolean givenUp = !works
+                    && !last.isStale()
+                    && isLastAttempt.test(group, last.attempt())
+                    && !ResourceNames.isDlqTopic(messages.stored().topics().nameOf(place.topicId()));
+            return new GroupStatus(
+                    group,
+                    place,
+                    works ? DeliveryState.IN_WORK : DeliveryState.COMES_AGAIN,
+                    last.attempt(),
+                    ClientKey.clientId(last.clientId()),
+                    givenUp ? 0 : last.visibleAtMillis(),
+                    List.of(),
+                    givenUp);
+        }
+        if (known.filter(queue -> isOver(queue, place.offset())).isEmpty()) {
+            return plain(group, place, unwanted.isEmpty() ? DeliveryState.UNREAD : DeliveryState.UNWANTED, unwanted);
+        }
+        List<EventType> steps = events.stream()
+                .filter(event -> event.group().equals(group) && event.place().equals(place))
+                .map(Event::what)
+                .toList();
+        // An offset reset invalidates everything that the group did with the message before.
+        steps = steps.subList(steps.lastIndexOf(EventType.WENT_BACK) + 1, steps.size());
+        DeliveryState state = DeliveryState.DONE;
+        if (steps.contains(EventType.DEAD_LETTER)) {
+            state = DeliveryState.DEAD_LETTER;
+        } else if (!steps.contains(EventType.ACKNOWLEDGED) && !unwanted.isEmpty()) {
+            state = DeliveryState.UNWANTED;
+        } else if (steps.contains(EventType.PASSED_OVER) && !steps.contains(EventType.ACKNOWLEDGED)) {
+            state = DeliveryState.PASSED_OVER;
+        }
+        return plain(group, place, state, state == DeliveryState.UNWANTED ? unwanted : List.of());
+    }
+
+    private static GroupStatus plain(String group, QueuePosition place, DeliveryState state, List<String> filters) {
+        return new GroupStatus(group, place, state, 0, "", 0, filters, false);
+    }
+
+    /** Returns whether the offset was acknowledged, skipped or committed by a pull consumer. */
+    private static boolean isOver(QueueProgress queue, long offset) {
+        return queue.isAcked(offset)
+                || queue.lease(offset).filter(Lease::isSkipped).isPresent()
+                || (queue.followsCommits() && queue.pullOffset().orElse(0) > offset);
+    }
+
+    /**
+     * Returns the group's filters if none of them matches the message. Returns an empty list if one matches or none is
+     * known.
+     */
+    private List<String> unwantedBy(String group, QueuePosition place, ByteBuffer message) {
+        Set<MessageFilter> filters =
+                new HashSet<>(wanted.apply(group, messages.stored().topics().nameOf(place.topicId())));
+        progress.keptFilters(group, place.topicId()).forEach(kept -> parse(kept).ifPresent(filters::add));
+        MessageScanner scan = new MessageScanner();
+        if (!scan.scan(message) || filters.stream().anyMatch(filter -> filter.matches(scan))) {
+            return List.of();
+        }
+        return filters.stream().map(MessageFilter::expression).sorted().toList();
+    }
+
+    private static Optional<MessageFilter> parse(RetainedFilter kept) {
+        try {
+            return Optional.of(
+                    kept.sql() ? MessageFilter.ofSql(kept.expression()) : MessageFilter.ofTags(kept.expression()));
+        } catch (IllegalFilterException e) {
+            return Optional.empty();
+        }
+    }
+}

@@ -1,0 +1,272 @@
+package io.argosy.broker.log.search;
+
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.READ;
+import static java.nio.file.StandardOpenOption.WRITE;
+
+import io.argosy.raft.storage.Disk;
+import io.argosy.raft.storage.FileNameDigitMigration;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.stream.Stream;
+import java.util.zip.CRC32C;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Stores the Bloom filters of the search index on disk. One thread writes, and any thread reads. Files are not fsynced:
+ * checksums detect partial writes after a crash, and the indexer rebuilds those filters.
+ */
+final class SearchIndexFiles implements AutoCloseable {
+
+    private static final Logger log = LoggerFactory.getLogger(SearchIndexFiles.class);
+
+    private static final int MAGIC = 0x41525132;
+    private static final int MAGIC_KEYS_BY_TOPIC = 0x41525131;
+    private static final int HEAD_BYTES = 60;
+    private static final int HEAD_CRC_AT = 56;
+
+    /** The maximum number of filters in one file, which is the unit of deletion. */
+    private static final int PARTS_OF_FILE_MAX = 256;
+
+    private static final String SUFFIX = ".filters";
+
+    /** An open index file. Only the newest file is written to. */
+    private static final class OpenFile {
+        final Path path;
+        final FileChannel channel;
+        int parts;
+        long lastIndex;
+
+        OpenFile(Path path, FileChannel channel) {
+            this.path = path;
+            this.channel = channel;
+        }
+
+        @Override
+        public String toString() {
+            return path.toString();
+        }
+    }
+
+    private final Path folder;
+    private final Map<Long, OpenFile> files = new HashMap<>();
+    private final NavigableMap<Long, IndexedLogRange> parts = new ConcurrentSkipListMap<>();
+    private volatile long removals;
+    private long newest;
+    /** Whether the next write starts a new file, so that nothing is appended after a possibly corrupt tail. */
+    private boolean fresh = true;
+
+    private SearchIndexFiles(Path folder) {
+        this.folder = folder;
+    }
+
+    /** Opens the index and skips unreadable files, whose filters can be rebuilt. */
+    static SearchIndexFiles open(Disk disk, Path folder) {
+        SearchIndexFiles all = new SearchIndexFiles(folder);
+        List<Path> found = List.of();
+        try {
+            disk.createDirectories(folder);
+            FileNameDigitMigration.restore(disk, folder);
+            try (Stream<Path> paths = Files.list(folder)) {
+                found = paths.filter(path -> path.getFileName().toString().matches("\\d{1,18}" + SUFFIX))
+                        .sorted()
+                        .toList();
+            }
+        } catch (IOException | UncheckedIOException e) {
+            log.warn("cannot read the search index in {}; rebuilding it", folder, e);
+        }
+        for (Path path : found) {
+            String name = path.getFileName().toString();
+            try {
+                all.load(Long.parseLong(name.substring(0, name.length() - SUFFIX.length())), path);
+            } catch (IOException e) {
+                log.warn("{} cannot be read: rebuilding that part of the search index", path, e);
+            }
+        }
+        return all;
+    }
+
+    private synchronized void load(long number, Path path) throws IOException {
+        newest = Math.max(newest, number);
+        OpenFile file = new OpenFile(path, FileChannel.open(path, READ, WRITE));
+        files.put(number, file);
+        long at = 0;
+        Optional<IndexedLogRange> part = head(file, number, at);
+        while (part.isPresent()) {
+            keep(file, part.get());
+            IndexedLogRange.FilterLocation place = part.get().place();
+            at = place.position() + place.filterBytes() + place.momentsBytes();
+            part = head(file, number, at);
+        }
+    }
+
+    /** Reads a record header. Returns empty at the end of the file or if the header is invalid. */
+    private static Optional<IndexedLogRange> head(OpenFile file, long number, long at) throws IOException {
+        ByteBuffer head = ByteBuffer.allocate(HEAD_BYTES);
+        if (!readFully(file.channel, head, at)
+                || (head.getInt(0) != MAGIC && head.getInt(0) != MAGIC_KEYS_BY_TOPIC)
+                || head.getInt(HEAD_CRC_AT) != crc(head.slice(0, HEAD_CRC_AT))) {
+            return Optional.empty();
+        }
+        return Optional.of(new IndexedLogRange(
+                head.getLong(4),
+                head.getLong(12),
+                head.getLong(20),
+                head.getLong(28),
+                head.getLong(36),
+                new IndexedLogRange.FilterLocation(
+                        number,
+                        at + HEAD_BYTES,
+                        head.getInt(44),
+                        head.getInt(48),
+                        head.getInt(52),
+                        head.getInt(0) == MAGIC_KEYS_BY_TOPIC)));
+    }
+
+    private void keep(OpenFile file, IndexedLogRange part) {
+        file.parts++;
+        file.lastIndex = Math.max(file.lastIndex, part.to());
+        parts.put(part.from(), part);
+    }
+
+    /** Returns a counter that changes whenever ranges are removed. */
+    long removals() {
+        return removals;
+    }
+
+    /** Returns the indexed ranges, by their first log index. */
+    NavigableMap<Long, IndexedLogRange> parts() {
+        return parts;
+    }
+
+    /** Appends a range's filter and commit times to the newest file. The location in {@code part} is ignored. */
+    synchronized void add(IndexedLogRange part, ByteBuffer filter, ByteBuffer moments) throws IOException {
+        OpenFile file = files.get(newest);
+        if (fresh || file == null || file.parts >= PARTS_OF_FILE_MAX) {
+            newest++;
+            Path path = folder.resolve(String.format(Locale.ROOT, "%010d%s", newest, SUFFIX));
+            file = new OpenFile(path, FileChannel.open(path, CREATE, READ, WRITE));
+            files.put(newest, file);
+            fresh = false;
+        }
+        ByteBuffer data = ByteBuffer.allocate(filter.remaining() + moments.remaining())
+                .put(filter.duplicate())
+                .put(moments.duplicate())
+                .flip();
+        long at = file.channel.size();
+        IndexedLogRange.FilterLocation place = new IndexedLogRange.FilterLocation(
+                newest, at + HEAD_BYTES, filter.remaining(), moments.remaining(), crc(data), false);
+        ByteBuffer head = ByteBuffer.allocate(HEAD_BYTES)
+                .putInt(MAGIC)
+                .putLong(part.from())
+                .putLong(part.to())
+                .putLong(part.firstMillis())
+                .putLong(part.lastMillis())
+                .putLong(part.logBytes())
+                .putInt(place.filterBytes())
+                .putInt(place.momentsBytes())
+                .putInt(place.crc());
+        head.putInt(crc(head.slice(0, HEAD_CRC_AT))).flip();
+        write(file.channel, data, place.position());
+        // Write the header last, because it marks the data as present.
+        write(file.channel, head, at);
+        keep(
+                file,
+                new IndexedLogRange(
+                        part.from(), part.to(), part.firstMillis(), part.lastMillis(), part.logBytes(), place));
+    }
+
+    /** Reads a range's filter and commit times. If they are corrupt, removes the range and returns empty. */
+    synchronized Optional<FilterData> data(IndexedLogRange part) {
+        IndexedLogRange.FilterLocation place = part.place();
+        ByteBuffer data = ByteBuffer.allocate(place.filterBytes() + place.momentsBytes());
+        if (!isWhole(place, data)) {
+            parts.remove(part.from(), part);
+            removals++;
+            return Optional.empty();
+        }
+        return Optional.of(new FilterData(
+                data.slice(0, place.filterBytes()),
+                data.slice(place.filterBytes(), place.momentsBytes()),
+                place.keysByTopic()));
+    }
+
+    private boolean isWhole(IndexedLogRange.FilterLocation place, ByteBuffer data) {
+        OpenFile file = files.get(place.file());
+        try {
+            return file != null && readFully(file.channel, data, place.position()) && crc(data) == place.crc();
+        } catch (IOException e) {
+            log.warn("{} cannot be read: rebuilding that part of the search index", file, e);
+            fresh = true;
+            return false;
+        }
+    }
+
+    /** The Bloom filter and commit times stored for one log range. */
+    record FilterData(ByteBuffer filter, ByteBuffer moments, boolean keysByTopic) {
+
+        boolean mayHaveAny(Collection<Long> marks) {
+            return marks.stream().anyMatch(mark -> BloomFilter.mayHave(filter, mark));
+        }
+    }
+
+    /** Deletes the filters of the ranges that end before the log's new first index. */
+    synchronized void trim(long firstIndex) throws IOException {
+        parts.headMap(firstIndex, false).values().removeIf(part -> part.to() < firstIndex);
+        removals++;
+        for (Map.Entry<Long, OpenFile> file : Map.copyOf(files).entrySet()) {
+            if (file.getKey() != newest && file.getValue().lastIndex < firstIndex) {
+                files.remove(file.getKey());
+                file.getValue().channel.close();
+                Files.deleteIfExists(file.getValue().path);
+            }
+        }
+    }
+
+    @Override
+    public synchronized void close() throws IOException {
+        for (OpenFile file : files.values()) {
+            file.channel.close();
+        }
+        files.clear();
+    }
+
+    private static boolean readFully(FileChannel channel, ByteBuffer target, long position) throws IOException {
+        long at = position;
+        while (target.hasRemaining()) {
+            int read = channel.read(target, at);
+            if (read < 0) {
+                return false;
+            }
+            at += read;
+        }
+        target.flip();
+        return true;
+    }
+
+    private static void write(FileChannel channel, ByteBuffer source, long position) throws IOException {
+        long at = position;
+        while (source.hasRemaining()) {
+            at += channel.write(source, at);
+        }
+    }
+
+    private static int crc(ByteBuffer bytes) {
+        CRC32C crc = new CRC32C();
+        crc.update(bytes.duplicate());
+        return (int) crc.getValue();
+    }
+}

@@ -1,0 +1,189 @@
+package io.argosy.broker.log.search;
+
+import io.argosy.broker.state.command.CancelPendingMessage;
+import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.ConditionalEnqueue;
+import io.argosy.broker.state.command.EnqueuePendingCompact;
+import io.argosy.broker.state.command.PublishBatch;
+import io.argosy.broker.state.command.PublishMultiQueue;
+import io.argosy.broker.state.command.StorePending;
+import io.argosy.broker.state.command.StorePendingCompact;
+import io.argosy.broker.state.group.ConsumeCommand;
+import io.argosy.broker.state.group.ConsumeCommand.QueueChange;
+import io.argosy.broker.state.group.ProgressChange;
+import io.argosy.broker.state.message.SystemPropertyReader;
+import io.argosy.raft.EntryType;
+import io.argosy.raft.LogEntry;
+import io.argosy.wire.batch.BytesHash;
+import io.argosy.wire.batch.CompactBatch;
+import io.argosy.wire.batch.CompactBatchCursor;
+import io.argosy.wire.batch.MessageIds;
+import java.nio.ByteBuffer;
+import java.util.Set;
+import java.util.function.LongConsumer;
+
+/**
+ * Computes the hashes under which a log entry is indexed: the IDs and keys of its messages, and the queue positions
+ * that it delivers or acknowledges. Hashes can collide, so callers must verify each match.
+ */
+final class SearchIndexHashes {
+
+    /** The number of low offset bits that are ignored, so that 256 consecutive offsets share one hash. */
+    private static final int BLOCK_BITS = 8;
+
+    /** A change that spans more offset blocks than this is indexed under the hash of the whole queue. */
+    private static final int BLOCKS_MAX = 64;
+
+    // A separate seed for each kind of hash.
+    private static final long ID = 0x6d1f4c2ab5e80397L;
+    private static final long BATCH = 0x27b1c8f06e9d3a54L;
+    private static final long KEY = 0x59a3e7d10c48b62fL;
+    private static final long TICKET = 0x13c6f9280be57d4aL;
+    private static final long PLACE = 0x7e02d85b9f164ca3L;
+    private static final long QUEUE = 0x4b95a07e36d2c18fL;
+
+    private SearchIndexHashes() {}
+
+    /**
+     * Returns the hashes under which the message may be indexed: as a single message, or as part of a compact batch.
+     */
+    static Set<Long> ofId(String messageId) {
+        long alone = BytesHash.hash(messageId, ID);
+        if (messageId.length() != MessageIds.LENGTH || !messageId.matches("01[0-9A-F]{32}")) {
+            return Set.of(alone);
+        }
+        return Set.of(
+                alone,
+                batch(
+                        Long.parseUnsignedLong(messageId.substring(2, 18), 16),
+                        Integer.parseUnsignedInt(messageId.substring(18, 26), 16)));
+    }
+
+    private static long batch(long producer, int idSeconds) {
+        return BytesHash.mix(BytesHash.mix(BATCH ^ producer) ^ idSeconds);
+    }
+
+    /**
+     * Returns the hash of a message key. It excludes the topic, because probing once for each of a thousand topics
+     * would always give a false positive.
+     */
+    static long ofKey(String key) {
+        return BytesHash.hash(key, KEY);
+    }
+
+    /** Returns the per-topic hash of a key, as used by the first index format. */
+    static long ofKeyInTopic(int topicId, String key) {
+        return BytesHash.hash(key, KEY ^ topicId);
+    }
+
+    private static long ofKey(ByteBuffer bytes, int position, int length) {
+        return BytesHash.hash(bytes, position, length, KEY);
+    }
+
+    static long ofTicket(long ticket) {
+        return BytesHash.mix(TICKET ^ ticket);
+    }
+
+    /** Returns the hash for consumption events at the queue offset, in any consumer group. */
+    static long ofPlace(int topicId, int queueId, long offset) {
+        return BytesHash.mix(ofQueue(topicId, queueId) ^ PLACE ^ (offset >>> BLOCK_BITS));
+    }
+
+    /** Returns the hash for events that affect a whole queue, such as an offset reset. */
+    static long ofQueue(int topicId, int queueId) {
+        return BytesHash.mix(QUEUE ^ ((long) topicId << 32 | queueId));
+    }
+
+    /** Passes all hashes of the entry to {@code marks}, possibly with duplicates. */
+    static void of(LogEntry entry, LongConsumer marks) {
+        if (entry.type() != EntryType.COMMAND) {
+            return;
+        }
+        ByteBuffer payload = entry.payload();
+        switch (Command.kindOf(payload)) {
+            case PUBLISH -> of(PublishBatch.of(payload), marks);
+            case PUBLISH_COMPACT -> of(CompactBatch.of(payload), marks);
+            case PUBLISH_MULTI -> PublishMultiQueue.decode(payload).batches().forEach(batch -> of(batch, marks));
+            case HOLD -> of(StorePending.decode(payload).messages(), marks);
+            case RELEASE -> of(ConditionalEnqueue.decode(payload), marks);
+            case HOLD_COMPACT -> of(StorePendingCompact.decode(payload).batch(), marks);
+            case RELEASE_COMPACT -> of(EnqueuePendingCompact.decode(payload).batch(), marks);
+            case WITHDRAW ->
+                marks.accept(ofTicket(CancelPendingMessage.decode(payload).ticket()));
+            case CONSUME -> ConsumeCommand.decode(payload).changes().forEach(change -> of(change, marks));
+            default -> {
+                // Commands about topics, groups or the log itself are not indexed.
+            }
+        }
+    }
+
+    private static void of(PublishBatch batch, LongConsumer marks) {
+        ByteBuffer bytes = batch.encode();
+        int position = batch.messagesPosition();
+        for (int ordinal = 0; ordinal < batch.count(); ordinal++) {
+            int length = batch.messageLength(ordinal);
+            long id = SystemPropertyReader.messageIdOf(bytes, position, length);
+            if (id != SystemPropertyReader.ABSENT) {
+                marks.accept(BytesHash.hash(bytes, (int) (id >> 32), (int) id, ID));
+            }
+            SystemPropertyReader.texts(bytes, position, length, (in, at, size) -> {
+                marks.accept(ofKey(in, at, size));
+                return true;
+            });
+            position += length;
+        }
+    }
+
+    private static void of(CompactBatch batch, LongConsumer marks) {
+        marks.accept(batch(batch.producer(), batch.idSeconds()));
+        if (!batch.hasAttributes()) {
+            return;
+        }
+        CompactBatchCursor cursor = batch.cursor();
+        while (cursor.next()) {
+            SystemPropertyReader.textsOf(
+                    batch.bytes(), cursor.systemPosition(), cursor.systemLength(), (in, at, size) -> {
+                        marks.accept(ofKey(in, at, size));
+                        return true;
+                    });
+        }
+    }
+
+    private static void of(ConditionalEnqueue release, LongConsumer marks) {
+        of(release.messages(), marks);
+        if (release.cause() instanceof ConditionalEnqueue.AtomicSend together) {
+            together.settled().forEach(settled -> of(settled, marks));
+        } else {
+            release.cause().movedMessage().ifPresent(settled -> of(settled, marks));
+        }
+    }
+
+    private static void of(ConditionalEnqueue.LeasedMessage done, LongConsumer marks) {
+        marks.accept(ofPlace(done.topicId(), done.queueId(), done.offset()));
+    }
+
+    private static void of(QueueChange changed, LongConsumer marks) {
+        ProgressChange change = changed.change();
+        int topicId = changed.queue().topicId();
+        int queueId = changed.queue().queueId();
+        if (change instanceof ProgressChange.Leased leased) {
+            of(topicId, queueId, leased.first(), leased.count(), marks);
+        } else if (change instanceof ProgressChange.Acked acked) {
+            of(topicId, queueId, acked.first(), acked.count(), marks);
+        } else if (!(change instanceof ProgressChange.PullCommitted)) {
+            marks.accept(ofQueue(topicId, queueId));
+        }
+    }
+
+    private static void of(int topicId, int queueId, long first, int count, LongConsumer marks) {
+        long firstBlock = first >>> BLOCK_BITS;
+        long lastBlock = (first + count - 1) >>> BLOCK_BITS;
+        if (lastBlock - firstBlock >= BLOCKS_MAX) {
+            marks.accept(ofQueue(topicId, queueId));
+            return;
+        }
+        for (long block = firstBlock; block <= lastBlock; block++) {
+            marks.accept(ofPlace(topicId, queueId, block << BLOCK_BITS));
+        }
+    }
+}

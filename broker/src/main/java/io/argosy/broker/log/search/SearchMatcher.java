@@ -1,0 +1,104 @@
+package io.argosy.broker.log.search;
+
+import io.argosy.broker.state.message.SystemPropertyReader;
+import io.argosy.wire.batch.CompactBatch;
+import io.argosy.wire.batch.CompactBatchCursor;
+import io.argosy.wire.batch.MessageIds;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Set;
+import java.util.function.IntConsumer;
+
+/** Matches messages in the log by ID or by key. */
+interface SearchMatcher {
+
+    /** Returns whether a log range may contain a match, according to its Bloom filter. */
+    boolean mayBeIn(SearchIndexFiles.FilterData part);
+
+    /** Returns whether the serialized message, which belongs to the given topic, matches. */
+    boolean matches(ByteBuffer bytes, int position, int length, int topicId);
+
+    /** Passes the ordinals of the batch's matching messages to {@code ordinals}, in order. */
+    void findIn(CompactBatch batch, IntConsumer ordinals);
+
+    /** Returns a matcher for a message ID. Each entry has at most one match. */
+    static SearchMatcher id(String id) {
+        byte[] text = id.getBytes(StandardCharsets.UTF_8);
+        Set<Long> marks = SearchIndexHashes.ofId(id);
+        return new SearchMatcher() {
+            @Override
+            public boolean mayBeIn(SearchIndexFiles.FilterData part) {
+                return part.mayHaveAny(marks);
+            }
+
+            @Override
+            public boolean matches(ByteBuffer bytes, int position, int length, int topicId) {
+                long found = SystemPropertyReader.messageIdOf(bytes, position, length);
+                return found != SystemPropertyReader.ABSENT && equal(bytes, (int) (found >> 32), (int) found, text);
+            }
+
+            @Override
+            public void findIn(CompactBatch batch, IntConsumer ordinals) {
+                if (id.length() != MessageIds.LENGTH
+                        || !id.startsWith(batch.messageId(0).substring(0, 26))) {
+                    return;
+                }
+                int counter = Integer.parseUnsignedInt(id.substring(26), 16) - batch.idCounter();
+                if (counter >= 0 && counter < batch.count()) {
+                    ordinals.accept(counter);
+                }
+            }
+        };
+    }
+
+    /** Returns a matcher for the messages that have the key in any of the topics. */
+    static SearchMatcher key(Set<Integer> topicIds, String key) {
+        byte[] text = key.getBytes(StandardCharsets.UTF_8);
+        List<Long> mark = List.of(SearchIndexHashes.ofKey(key));
+        List<Long> olderMarks = topicIds.stream()
+                .map(id -> SearchIndexHashes.ofKeyInTopic(id, key))
+                .toList();
+        return new SearchMatcher() {
+            @Override
+            public boolean mayBeIn(SearchIndexFiles.FilterData part) {
+                return part.mayHaveAny(part.keysByTopic() ? olderMarks : mark);
+            }
+
+            @Override
+            public boolean matches(ByteBuffer bytes, int position, int length, int topicId) {
+                boolean[] found = {false};
+                if (topicIds.contains(topicId)) {
+                    SystemPropertyReader.texts(bytes, position, length, (in, at, size) -> {
+                        found[0] = equal(in, at, size, text);
+                        return !found[0];
+                    });
+                }
+                return found[0];
+            }
+
+            @Override
+            public void findIn(CompactBatch batch, IntConsumer ordinals) {
+                if (!topicIds.contains(batch.topicId()) || !batch.hasAttributes()) {
+                    return;
+                }
+                CompactBatchCursor cursor = batch.cursor();
+                while (cursor.next()) {
+                    int ordinal = cursor.ordinal();
+                    SystemPropertyReader.textsOf(
+                            batch.bytes(), cursor.systemPosition(), cursor.systemLength(), (in, at, size) -> {
+                                boolean found = equal(in, at, size, text);
+                                if (found) {
+                                    ordinals.accept(ordinal);
+                                }
+                                return !found;
+                            });
+                }
+            }
+        };
+    }
+
+    private static boolean equal(ByteBuffer bytes, int position, int length, byte[] text) {
+        return length == text.length && bytes.slice(position, length).equals(ByteBuffer.wrap(text));
+    }
+}

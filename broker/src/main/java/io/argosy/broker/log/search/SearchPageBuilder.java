@@ -1,0 +1,53 @@
+package io.argosy.broker.log.search;
+
+import io.argosy.broker.state.message.MessageScanner;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** Collects search results until a page is full. */
+final class SearchPageBuilder {
+
+    /** The size limit of a page. The last message may exceed it. */
+    static final long BYTES_MAX = 8 << 20;
+
+    private final MessageSearchQuery query;
+    private final List<MessageSearchHit> found = new ArrayList<>();
+    private final MessageScanner scan = new MessageScanner();
+    private long bytes;
+    private Optional<SearchPosition> last = Optional.empty();
+
+    SearchPageBuilder(MessageSearchQuery query) {
+        this.query = query;
+    }
+
+    boolean isFull() {
+        return found.size() >= query.limit() || bytes >= BYTES_MAX;
+    }
+
+    boolean isEmpty() {
+        return found.isEmpty();
+    }
+
+    /** Adds the message if it is within the query's time range and matches the query's filter. */
+    void add(MessageSearchHit message, SearchPosition position) {
+        last = Optional.of(position);
+        if (message.storedMillis() >= query.fromMillis()
+                && message.storedMillis() < query.toMillis()
+                && (query.filter().isAll()
+                        || (scan.scan(message.bytes()) && query.filter().matches(scan)))) {
+            found.add(message);
+            bytes += message.bytes().remaining();
+        }
+    }
+
+    /**
+     * Builds the page.
+     *
+     * @param rest the position at which to resume, if the search stopped before the page was full
+     */
+    MessageSearch.Page end(Optional<SearchPosition> rest, long readBytes, long diskBytes) {
+        Optional<SearchPosition> next = isFull() ? last : rest;
+        return new MessageSearch.Page(found, next.map(SearchPosition::toString).orElse(""), readBytes, diskBytes, "");
+    }
+}

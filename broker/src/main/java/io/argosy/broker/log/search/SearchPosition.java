@@ -1,0 +1,41 @@
+package io.argosy.broker.log.search;
+
+import java.util.Optional;
+
+/**
+ * A search position: a message in the log, or the boundary before or after an entry. Its text form is
+ * {@code logIndex:ordinal}, such as {@code 123:4}.
+ */
+record SearchPosition(long logIndex, int ordinal) implements Comparable<SearchPosition> {
+
+    private static final int AFTER_ALL = 1 << 16;
+
+    static SearchPosition before(long logIndex) {
+        return new SearchPosition(logIndex, -1);
+    }
+
+    static SearchPosition after(long logIndex) {
+        return new SearchPosition(logIndex, AFTER_ALL);
+    }
+
+    static Optional<SearchPosition> parse(String text) {
+        if (!text.matches("\\d{1,18}:-?\\d{1,5}")) {
+            return Optional.empty();
+        }
+        int colon = text.indexOf(':');
+        return Optional.of(new SearchPosition(
+                Long.parseLong(text.substring(0, colon)), Integer.parseInt(text.substring(colon + 1))));
+    }
+
+    @Override
+    public int compareTo(SearchPosition other) {
+        return logIndex == other.logIndex
+                ? Integer.compare(ordinal, other.ordinal)
+                : Long.compare(logIndex, other.logIndex);
+    }
+
+    @Override
+    public String toString() {
+        return logIndex + ":" + ordinal;
+    }
+}

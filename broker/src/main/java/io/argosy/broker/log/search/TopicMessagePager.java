@@ -1,0 +1,177 @@
+package io.argosy.broker.log.search;
+
+import io.argosy.broker.state.queue.MessageRun;
+import io.argosy.broker.state.queue.QueueIndex;
+import io.argosy.broker.state.queue.QueueReader;
+import io.argosy.broker.state.queue.StoredMessage;
+import io.argosy.raft.RaftNode.CorruptEntryException;
+import io.argosy.raft.RaftNode.TrimmedException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.PriorityQueue;
+import java.util.concurrent.CompletionException;
+import java.util.function.LongPredicate;
+
+/**
+ * Pages through all messages of a topic in log order or in reverse. It merges the topic's queues and reads no other
+ * entries.
+ */
+record TopicMessagePager(QueueIndex queues, QueueReader reader) {
+
+    /** The number of messages read at once from a run when the query has a filter. */
+    private static final int FILTERED_AT_ONCE = 1024;
+
+    /** The next run of a queue: messages that are consecutive in both the queue and the log. */
+    private record QueueHead(int queueId, MessageRun run) {
+        SearchPosition first() {
+            return new SearchPosition(run.logIndex(), run.firstOrdinal());
+        }
+    }
+
+    /**
+     * Returns one page of the topic's messages.
+     *
+     * @param end the position after which messages are excluded
+     * @param over tests, given the bytes read so far, whether the budget is exhausted
+     */
+    MessageSearch.Page page(
+            MessageSearchQuery query,
+            int queueCount,
+            Optional<SearchPosition> next,
+            SearchPosition end,
+            LongPredicate over) {
+        SearchPageBuilder page = new SearchPageBuilder(query);
+        Comparator<QueueHead> order = Comparator.comparing(QueueHead::first);
+        PriorityQueue<QueueHead> heads = new PriorityQueue<>(query.newestFirst() ? order.reversed() : order);
+        for (int queueId = 0; queueId < queueCount; queueId++) {
+            head(query, queueId, begin(query, queueId, next, end), end).ifPresent(heads::add);
+        }
+        long bytes = 0;
+        Optional<SearchPosition> rest = Optional.empty();
+        while (!heads.isEmpty() && !page.isFull() && rest.isEmpty()) {
+            QueueHead head = heads.remove();
+            List<StoredMessage> messages = read(few(head.run, query), query.newestFirst());
+            for (StoredMessage message : messages) {
+                bytes += message.bytes().remaining();
+                if (!page.isFull()) {
+                    page.add(found(message, query.topicId(), head.queueId), position(message));
+                }
+            }
+            head(query, head.queueId, following(head.run, messages, query.newestFirst()), end)
+                    .ifPresent(heads::add);
+            if (over.test(bytes)) {
+                rest = Optional.ofNullable(heads.peek()).map(following -> justBefore(following, query.newestFirst()));
+            }
+        }
+        return page.end(rest, bytes, 0);
+    }
+
+    /** Returns the offset at which the queue continues. Skips the whole run if none of it was readable. */
+    private static long following(MessageRun run, List<StoredMessage> read, boolean newestFirst) {
+        if (read.isEmpty()) {
+            return newestFirst ? run.baseOffset() : run.endOffset();
+        }
+        long last = read.get(read.size() - 1).offset();
+        return newestFirst ? last : last + 1;
+    }
+
+    private static MessageSearchHit found(StoredMessage message, int topicId, int queueId) {
+        return new MessageSearchHit(
+                message.bytes(),
+                topicId,
+                queueId,
+                message.timestampMillis(),
+                OptionalLong.of(message.offset()),
+                OptionalLong.empty());
+    }
+
+    private static SearchPosition position(StoredMessage message) {
+        return new SearchPosition(message.logIndex(), message.ordinal());
+    }
+
+    private static SearchPosition justBefore(QueueHead head, boolean newestFirst) {
+        SearchPosition first = head.first();
+        return new SearchPosition(
+                first.logIndex(), newestFirst ? first.ordinal() + head.run.count() : first.ordinal() - 1);
+    }
+
+    /** Shortens a long run to the number of messages that the page may need. */
+    private static MessageRun few(MessageRun run, MessageSearchQuery query) {
+        int most = query.filter().isAll() ? Math.max(1, query.limit()) : FILTERED_AT_ONCE;
+        if (run.count() <= most) {
+            return run;
+        }
+        return query.newestFirst()
+                ? run.between(run.endOffset() - most, run.endOffset())
+                : run.between(run.baseOffset(), run.baseOffset() + most);
+    }
+
+    /** Reads a run in result order. Omits messages that were just deleted or are corrupt on this replica. */
+    private List<StoredMessage> read(MessageRun run, boolean newestFirst) {
+        List<StoredMessage> messages = new ArrayList<>(reader.read(List.of(run), SearchPageBuilder.BYTES_MAX)
+                .exceptionally(TopicMessagePager::nothingIfMissing)
+                .join());
+        if (!newestFirst || messages.isEmpty()) {
+            return messages;
+        }
+        if (messages.size() < run.count() && run.count() > 1) {
+            // The run exceeded the byte limit, and its newest messages are needed first, so read its second half.
+            return read(run.between(run.baseOffset() + run.count() / 2, run.endOffset()), true);
+        }
+        Collections.reverse(messages);
+        return messages;
+    }
+
+    private static List<StoredMessage> nothingIfMissing(Throwable failure) {
+        Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+        if (cause instanceof CorruptEntryException || cause instanceof TrimmedException) {
+            return List.of();
+        }
+        throw new CompletionException(cause);
+    }
+
+    /** Returns the offset at which reading starts, or below which it starts for a newest-first query. */
+    private long begin(MessageSearchQuery query, int queueId, Optional<SearchPosition> next, SearchPosition end) {
+        int topicId = query.topicId();
+        if (next.isEmpty() && !query.newestFirst()) {
+            return queues.offsetAt(topicId, queueId, Math.max(0, query.fromMillis()));
+        }
+        if (next.isEmpty() && query.toMillis() != Long.MAX_VALUE) {
+            return queues.offsetAt(topicId, queueId, query.toMillis());
+        }
+        SearchPosition at = next.orElse(end);
+        long offset = queues.offsetFrom(topicId, queueId, at.logIndex());
+        for (Optional<QueueHead> head = following(query, queueId, offset);
+                head.isPresent() && head.get().run.logIndex() == at.logIndex();
+                head = following(query, queueId, offset)) {
+            MessageRun run = head.get().run;
+            int shown = at.ordinal() - run.firstOrdinal() + (query.newestFirst() ? 0 : 1);
+            if (shown < run.count()) {
+                return run.baseOffset() + Math.max(0, shown);
+            }
+            offset = run.endOffset();
+        }
+        return offset;
+    }
+
+    private Optional<QueueHead> following(MessageSearchQuery query, int queueId, long offset) {
+        return queues.locate(query.topicId(), queueId, offset, Integer.MAX_VALUE, 1).stream()
+                .findFirst()
+                .map(run -> new QueueHead(queueId, run));
+    }
+
+    /** Returns the run at the offset, or before it for a newest-first query, if it is within the query's time range. */
+    private Optional<QueueHead> head(MessageSearchQuery query, int queueId, long offset, SearchPosition end) {
+        return query.newestFirst()
+                ? queues.before(query.topicId(), queueId, offset)
+                        .filter(run -> run.timestampMillis() >= query.fromMillis())
+                        .map(run -> new QueueHead(queueId, run))
+                : following(query, queueId, offset)
+                        .filter(head -> head.run.timestampMillis() < query.toMillis()
+                                && head.first().compareTo(end) < 0);
+    }
+}

@@ -1,0 +1,96 @@
+package io.argosy.broker.log.search;
+
+import com.google.protobuf.Timestamp;
+import io.argosy.broker.state.command.EnqueueCondition;
+import io.argosy.broker.state.pending.PendingMessage;
+import io.argosy.broker.state.pending.PendingMessageTable;
+import io.argosy.proto.v2.Message;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
+
+/**
+ * Searches the pending messages whose log entries were trimmed, so that only the state store has them. They keep their
+ * original log positions.
+ */
+record TrimmedPendingSearch(PendingMessageTable waiting) {
+
+    private static final int ORDINAL_BITS = 16;
+
+    /**
+     * Visits the matching messages between two positions, in either direction.
+     *
+     * @param visitor returns false to stop the search
+     * @return the position at which to resume if the budget ran out
+     */
+    Optional<SearchPosition> messages(
+            SearchMatcher wanted,
+            SearchPosition from,
+            SearchPosition to,
+            BooleanSupplier over,
+            Predicate<MessageOccurrence> visitor) {
+        if (waiting.totals().messages() == 0) {
+            return Optional.empty();
+        }
+        boolean upwards = from.compareTo(to) <= 0;
+        long[] last = {-1};
+        boolean[] isLeft = {false};
+        waiting.scanOwnRows(ticketAfter(upwards ? from : to), ticketFrom(upwards ? to : from), !upwards, message -> {
+            if (last[0] >= 0 && over.getAsBoolean()) {
+                isLeft[0] = true;
+                return false;
+            }
+            last[0] = message.ticket();
+            return !message.isPending()
+                    || !wanted.matches(message.bytes(), 0, message.bytes().remaining(), message.topicId())
+                    || visitor.test(appearance(message));
+        });
+        return isLeft[0] ? Optional.of(position(last[0])) : Optional.empty();
+    }
+
+    /** Returns the lowest ticket after the position. */
+    private static long ticketAfter(SearchPosition position) {
+        return PendingMessage.ticket(position.logIndex(), 0) + Math.min(position.ordinal() + 1, 1 << ORDINAL_BITS);
+    }
+
+    /** Returns the lowest ticket at or after the position. */
+    private static long ticketFrom(SearchPosition position) {
+        return PendingMessage.ticket(position.logIndex(), 0) + Math.max(position.ordinal(), 0);
+    }
+
+    private static SearchPosition position(long ticket) {
+        return new SearchPosition(ticket >>> ORDINAL_BITS, (int) (ticket & ((1 << ORDINAL_BITS) - 1)));
+    }
+
+    private static MessageOccurrence appearance(PendingMessage message) {
+        boolean half = message.state() == PendingMessage.State.HALF;
+        SearchPosition position = position(message.ticket());
+        return new MessageOccurrence(
+                position.logIndex(),
+                0,
+                position.ordinal(),
+                half ? message.dueMillis() : bornMillis(message.bytes()),
+                message.topicId(),
+                message.queueId(),
+                Optional.of(half ? new EnqueueCondition.Commit() : new EnqueueCondition.Time(message.dueMillis())),
+                Optional.empty(),
+                message.bytes());
+    }
+
+    /**
+     * Returns the client's creation timestamp, as a substitute for the store time, which the state store does not keep.
+     */
+    private static long bornMillis(ByteBuffer bytes) {
+        try {
+            Timestamp born =
+                    Message.parseFrom(bytes.duplicate()).getSystemProperties().getBornTimestamp();
+            long seconds = born.getSeconds();
+            return 1000 * seconds + born.getNanos() / 1_000_000;
+        } catch (IOException e) {
+            throw new UncheckedIOException("a delayed or half message cannot be read", e);
+        }
+    }
+}

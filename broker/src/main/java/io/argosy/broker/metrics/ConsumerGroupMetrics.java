@@ -1,0 +1,182 @@
+package io.argosy.broker.metrics;
+
+import io.argosy.broker.leader.retention.UnreadDeletionMonitor.Loss;
+import io.argosy.broker.state.group.ConsumerGroupViews;
+import io.argosy.broker.state.group.ConsumerGroupViews.GroupView;
+import io.argosy.broker.state.group.ConsumerGroupViews.QueueView;
+import io.argosy.broker.state.group.TopicProgress;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.MultiGauge;
+import io.micrometer.core.instrument.Tags;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiPredicate;
+import java.util.function.IntFunction;
+import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The metrics for lag, in-flight messages and lost messages, by consumer group and topic. An update visits every
+ * consumed queue, so it runs only for a scrape. Counters start at 0 when a group appears, because Prometheus does not
+ * count a first sample as an increase.
+ */
+public final class ConsumerGroupMetrics {
+
+    private static final Logger log = LoggerFactory.getLogger(ConsumerGroupMetrics.class);
+
+    /** The maximum number of (consumer group, topic) pairs in a scrape. */
+    static final int PAIRS_MAX = 10_000;
+
+    private final Sources sources;
+    private final MultiGauge lag;
+    private final MultiGauge lagSeconds;
+    private final MultiGauge inFlight;
+    private final MultiGauge allFail;
+    private final MultiGauge paused;
+    private final MultiGauge filterRefused;
+    private final TaggedCounterFamily deletedUnread;
+    private final TaggedCounterFamily deadLetters;
+    private final AtomicInteger leftOut = new AtomicInteger();
+
+    /**
+     * The data sources of the metrics.
+     *
+     * @param losses the messages deleted unread for all groups, largest first; used for groups beyond the pair limit
+     * @param deadLetters returns the total number of a group's dead-letter messages
+     * @param refused the groups in which a consumer's filter was rejected; they may have no stored state yet
+     * @param waits tests, by group name and topic ID, whether the group is backing off because all messages fail
+     */
+    public record Sources(
+            ConsumerGroupViews groups,
+            IntFunction<String> topicName,
+            TopicProgress.StoreTimes storeTimes,
+            Supplier<List<Loss>> losses,
+            ToLongFunction<String> deadLetters,
+            Supplier<Set<String>> refused,
+            BiPredicate<String, Integer> waits,
+            InstantSource clock) {}
+
+    ConsumerGroupMetrics(MeterRegistry registry, Sources sources) {
+        this.sources = sources;
+        this.lag = MultiGauge.builder("argosy.group.lag.messages")
+                .description("Messages that the group has not acknowledged")
+                .register(registry);
+        this.lagSeconds = MultiGauge.builder("argosy.group.lag.seconds")
+                .description("Age of the oldest message that the group has not acknowledged")
+                .register(registry);
+        this.inFlight = MultiGauge.builder("argosy.group.inflight")
+                .description("Messages handed out and not acknowledged")
+                .register(registry);
+        this.allFail = MultiGauge.builder("argosy.group.all.fail")
+                .description("1 while everything fails that the group gets of the topic, and it waits")
+                .register(registry);
+        this.paused = MultiGauge.builder("argosy.group.paused")
+                .description("1 while the group is paused, and gets no messages")
+                .register(registry);
+        this.filterRefused = MultiGauge.builder("argosy.group.filter.refused")
+                .description("1 while a consumer of the group gets nothing of a topic, because its filter is refused")
+                .register(registry);
+        // Never decreases, because Prometheus would interpret that as a process restart.
+        this.deletedUnread = new TaggedCounterFamily(
+                registry,
+                "argosy.group.deleted.unread",
+                "Messages that were deleted before the group had read them",
+                Math::max);
+        // Decreases if the dead-letter topic is deleted.
+        this.deadLetters = new TaggedCounterFamily(
+                registry,
+                "argosy.group.dead.letters",
+                "Messages of the group that became dead letters",
+                (before, now) -> now);
+        Gauge.builder("argosy.group.omitted", leftOut, AtomicInteger::get)
+                .description("Consumer groups without metrics of their own, because there are more than 10,000 pairs of"
+                        + " group and topic")
+                .strongReference(true)
+                .register(registry);
+    }
+
+    void update() {
+        List<MultiGauge.Row<?>> lags = new ArrayList<>();
+        List<MultiGauge.Row<?>> ages = new ArrayList<>();
+        List<MultiGauge.Row<?>> inFlights = new ArrayList<>();
+        List<MultiGauge.Row<?>> waiting = new ArrayList<>();
+        List<MultiGauge.Row<?>> pauses = new ArrayList<>();
+        Map<Tags, Long> losses = new HashMap<>();
+        Map<Tags, Long> letters = new HashMap<>();
+        long nowMillis = sources.clock.millis();
+        List<String> names = sources.groups.groups();
+        int told = 0;
+        for (; told < names.size() && Math.max(told, lags.size()) < PAIRS_MAX; told++) {
+            String name = names.get(told);
+            Tags group = Tags.of("group", name);
+            boolean isPaused = sources.groups
+                    .settings(name)
+                    .pause()
+                    .filter(pause -> nowMillis < pause.untilMillis())
+                    .isPresent();
+            pauses.add(MultiGauge.Row.of(group, isPaused ? 1 : 0));
+            letters.put(group, sources.deadLetters.applyAsLong(name));
+            List<QueueView> queues =
+                    sources.groups.group(name).map(GroupView::queues).orElse(List.of());
+            for (TopicProgress progress : TopicProgress.of(queues, sources.storeTimes)) {
+                Tags tags = pair(name, sources.topicName.apply(progress.topicId()));
+                long oldestMillis = progress.oldestMillis().orElse(nowMillis);
+                lags.add(MultiGauge.Row.of(tags, progress.lag()));
+                ages.add(MultiGauge.Row.of(tags, Math.max(0, nowMillis - oldestMillis) / 1e3));
+                inFlights.add(MultiGauge.Row.of(tags, progress.inFlight()));
+                boolean waits = progress.lag() > 0 && sources.waits.test(name, progress.topicId());
+                waiting.add(MultiGauge.Row.of(tags, waits ? 1 : 0));
+                losses.merge(tags, progress.deletedUnread(), Long::sum);
+            }
+        }
+        leaveOut(names.size() - told, told);
+        if (told < names.size()) {
+            sources.losses.get().stream()
+                    .limit(PAIRS_MAX)
+                    .forEach(loss ->
+                            losses.putIfAbsent(pair(loss.group(), loss.topic().name()), loss.messages()));
+        }
+        lag.register(lags, true);
+        lagSeconds.register(ages, true);
+        inFlight.register(inFlights, true);
+        allFail.register(waiting, true);
+        paused.register(pauses, true);
+        filterRefused.register(refusals(names.subList(0, told)), true);
+        deletedUnread.update(losses);
+        deadLetters.update(letters);
+    }
+
+    private List<MultiGauge.Row<?>> refusals(List<String> told) {
+        Set<String> refused = sources.refused.get();
+        return Stream.concat(told.stream(), refused.stream().limit(PAIRS_MAX))
+                .distinct()
+                .<MultiGauge.Row<?>>map(
+                        name -> MultiGauge.Row.of(Tags.of("group", name), refused.contains(name) ? 1 : 0))
+                .toList();
+    }
+
+    private static Tags pair(String group, String topic) {
+        return Tags.of("group", group, "topic", topic);
+    }
+
+    /** Records the number of omitted groups, and logs a warning when it rises from 0. */
+    private void leaveOut(int count, int told) {
+        if (leftOut.getAndSet(count) == 0 && count > 0) {
+            log.warn(
+                    "more than {} pairs of consumer group and topic: metrics cover only the first groups by"
+                            + " name; use 'argosy group describe' for the others told={} omitted={}",
+                    PAIRS_MAX,
+                    told,
+                    count);
+        }
+    }
+}

@@ -1,0 +1,197 @@
+package io.argosy.broker.protocol.admin;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.argosy.broker.leader.access.AccessAuditor;
+import io.argosy.broker.leader.access.ClientAuthorizer;
+import io.argosy.broker.leader.access.FailedLoginCounter;
+import io.argosy.proto.v1.PassedOnBy;
+import io.argosy.server.listener.ClientConnection;
+import io.argosy.wire.access.AccessTable;
+import io.argosy.wire.access.AuthenticationResult;
+import io.argosy.wire.auth.PeerAuthenticator;
+import io.argosy.wire.name.HostPortFormat;
+import io.argosy.wire.protocol.ClientHeaders;
+import io.grpc.Context;
+import io.grpc.Contexts;
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import io.grpc.Grpc;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.Status;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The gRPC interceptors that identify the caller of an admin request. Handlers get the result from
+ * {@link AdminCaller#current}.
+ */
+final class AdminAuthInterceptors {
+
+    private static final Metadata.Key<byte[]> PASSED_ON_BY =
+            Metadata.Key.of("argosy-passed-on-by-bin", Metadata.BINARY_BYTE_MARSHALLER);
+
+    /**
+     * An internal trailer that carries the denied resource to the audit interceptor, which removes it from the
+     * response.
+     */
+    private static final Metadata.Key<byte[]> REFUSED_AT =
+            Metadata.Key.of("argosy-refused-at-bin", Metadata.BINARY_BYTE_MARSHALLER);
+
+    private AdminAuthInterceptors() {}
+
+    /**
+     * Returns the trailers for a permission-denied error.
+     *
+     * @param resource the resource for which the caller lacks a permission; may be empty
+     */
+    static Metadata deniedTrailers(String resource) {
+        Metadata trailers = new Metadata();
+        trailers.put(REFUSED_AT, resource.getBytes(StandardCharsets.UTF_8));
+        return trailers;
+    }
+
+    /** Returns the headers that identify the original caller of a request forwarded to another replica. */
+    static Metadata passedOnBy(AdminCaller operator) {
+        Metadata headers = new Metadata();
+        headers.put(PASSED_ON_BY, operator.toProto().toByteArray());
+        return headers;
+    }
+
+    private static <Q, A> ServerCall.Listener<Q> refuse(ServerCall<Q, A> call, Status status, String why) {
+        call.close(status.withDescription(why), new Metadata());
+        return new ServerCall.Listener<>() {};
+    }
+
+    /** Identifies callers on the admin port, who have already authenticated with the cluster secret. */
+    record ClusterSecretInterceptor(ClientAuthorizer rights) implements ServerInterceptor {
+
+        @Override
+        public <Q, A> ServerCall.Listener<Q> interceptCall(
+                ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+            boolean isPassedOn = headers.containsKey(PeerAdminClient.FORWARDED);
+            PassedOnBy by;
+            try {
+                by = isPassedOn ? passedOnBy(headers) : PassedOnBy.getDefaultInstance();
+            } catch (InvalidProtocolBufferException e) {
+                return refuse(call, Status.INVALID_ARGUMENT, "the caller cannot be identified");
+            }
+            boolean isHere = by.equals(PassedOnBy.getDefaultInstance());
+            AdminCaller operator = new AdminCaller(
+                    by.getUser(),
+                    isHere
+                            ? Optional.ofNullable(PeerAuthenticator.PRINCIPAL.get())
+                                    .orElse("")
+                            : by.getPrincipal(),
+                    isHere ? addressOf(call) : by.getAddress(),
+                    isPrivate(call),
+                    isPassedOn,
+                    rights.table());
+            return Contexts.interceptCall(operator.in(Context.current()), call, headers, next);
+        }
+
+        private static PassedOnBy passedOnBy(Metadata headers) throws InvalidProtocolBufferException {
+            byte[] told = headers.get(PASSED_ON_BY);
+            return told == null ? PassedOnBy.getDefaultInstance() : PassedOnBy.parseFrom(told);
+        }
+    }
+
+    /** Authenticates callers on the client port by their request signature, even if access control is disabled. */
+    static final class UserAuthInterceptor implements ServerInterceptor {
+        private final ClientAuthorizer rights;
+        private final AccessAuditor noticed;
+        private final FailedLoginCounter wrong;
+
+        UserAuthInterceptor(ClientAuthorizer rights) {
+            this.rights = rights;
+            this.noticed = rights.missing().operators();
+            this.wrong = noticed.wrongSecrets();
+        }
+
+        @Override
+        public <Q, A> ServerCall.Listener<Q> interceptCall(
+                ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+            ClientHeaders told = ClientHeaders.of(headers);
+            String address = addressOf(call);
+            AccessTable table = rights.table();
+            AuthenticationResult identity = identify(table, told, HostPortFormat.host(address));
+            if (!identity.isKnown()) {
+                if (identity.equals(AuthenticationResult.NONE)) {
+                    return refuse(
+                            call,
+                            Status.UNAUTHENTICATED,
+                            "administrative commands on this port require a user and its secret");
+                }
+                noticed.failedLogin(address, AccessTable.accessKey(told.authorization()), identity.problem());
+                return refuse(call, Status.UNAUTHENTICATED, identity.problem());
+            }
+            AdminCaller operator = new AdminCaller(identity.user(), "", address, isPrivate(call), false, table);
+            ServerCall<Q, A> watched = new DenialAuditingCall<>(call, operator, noticed);
+            if (!operator.isPrivate() && table.signaturesExpire()) {
+                return refuse(
+                        watched,
+                        Status.PERMISSION_DENIED,
+                        "this command was sent in plaintext, which exposes the credentials of user '" + identity.user()
+                                + "': add --tls, or --tls-insecure if the broker uses a self-signed certificate");
+            }
+            return Contexts.interceptCall(operator.in(Context.current()), watched, headers, next);
+        }
+
+        private AuthenticationResult identify(AccessTable table, ClientHeaders told, String host) {
+            // A correct secret is always accepted. Otherwise anyone could lock a user out with failed logins.
+            AuthenticationResult identity = table.identifyOperator(told);
+            String user = AccessTable.accessKey(told.authorization());
+            if (identity.isKnown()) {
+                wrong.onSuccess(host, user);
+            } else if (identity.isUnknownKey()) {
+                return wrong.onFailure(host, user)
+                        .map(often -> new AuthenticationResult("", often))
+                        .orElse(identity);
+            }
+            return identity;
+        }
+    }
+
+    /** Records an audit event if the call ends with a permission-denied error. */
+    private static final class DenialAuditingCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
+        private final AdminCaller operator;
+        private final AccessAuditor noticed;
+
+        DenialAuditingCall(ServerCall<Q, A> call, AdminCaller operator, AccessAuditor noticed) {
+            super(call);
+            this.operator = operator;
+            this.noticed = noticed;
+        }
+
+        @Override
+        public void close(Status end, Metadata trailers) {
+            @Nullable Iterable<byte[]> resources = trailers.removeAll(REFUSED_AT);
+            if (end.getCode() == Status.Code.PERMISSION_DENIED) {
+                noticed.denied(
+                        operator.toProto(),
+                        String.valueOf(getMethodDescriptor().getBareMethodName()),
+                        resources == null ? "" : new String(resources.iterator().next(), StandardCharsets.UTF_8),
+                        String.valueOf(end.getDescription()));
+            }
+            super.close(end, trailers);
+        }
+    }
+
+    private static String addressOf(ServerCall<?, ?> call) {
+        return remote(call) instanceof InetSocketAddress address ? HostPortFormat.text(address) : "";
+    }
+
+    private static @Nullable SocketAddress remote(ServerCall<?, ?> call) {
+        return call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
+    }
+
+    private static boolean isPrivate(ServerCall<?, ?> call) {
+        return ClientConnection.isEncrypted(call)
+                || (remote(call) instanceof InetSocketAddress address
+                        && address.getAddress().isLoopbackAddress());
+    }
+}

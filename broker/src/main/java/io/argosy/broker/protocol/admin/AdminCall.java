@@ -1,0 +1,196 @@
+package io.argosy.broker.protocol.admin;
+
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.leader.core.CommandProposer;
+import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.UndoWindow;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.proto.v1.AdminCode;
+import io.argosy.proto.v1.AdminStatus;
+import io.argosy.raft.RaftStatus;
+import io.argosy.raft.ReplicaId;
+import io.argosy.wire.access.AccessPermission.Resource;
+import io.argosy.wire.access.AuthenticationResult;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.grpc.stub.StreamObserver;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/**
+ * An admin request in progress. Either this replica responds, or it forwards the unchanged request to the leader and
+ * relays the response.
+ */
+final class AdminCall<A> {
+
+    private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(2);
+
+    private final AdminDependencies parts;
+    private final MethodDescriptor<?, A> method;
+    private final StreamObserver<A> answers;
+    private final BiFunction<ReplicaId, Duration, CompletableFuture<A>> atLeader;
+    private final AdminCaller operator = AdminCaller.current();
+
+    <Q> AdminCall(
+            AdminDependencies parts,
+            PeerAdminClient others,
+            MethodDescriptor<Q, A> method,
+            Q request,
+            StreamObserver<A> answers) {
+        this.parts = parts;
+        this.method = method;
+        this.answers = answers;
+        this.atLeader = (leader, timeout) -> others.forward(leader, operator, method, request, timeout);
+    }
+
+    StreamObserver<A> answers() {
+        return answers;
+    }
+
+    void respond(A answer) {
+        AdminResponses.respond(answers, answer);
+    }
+
+    /** Responds with only a status. */
+    void end(AdminStatus status) {
+        respond(AdminResponses.of(method, status));
+    }
+
+    void rejectNoLeader() {
+        end(AdminResponses.noLeader(parts.groupName()));
+    }
+
+    /** Rejects the request as an invalid argument if there is a problem, and returns whether it did. */
+    boolean isInvalid(Optional<String> problem) {
+        problem.map(AdminResponses::invalid).ifPresent(this::end);
+        return problem.isPresent();
+    }
+
+    /** Rejects the request as a failed precondition if there is a problem, and returns whether it did. */
+    boolean failsPrecondition(Optional<String> problem) {
+        problem.map(AdminResponses::failedPrecondition).ifPresent(this::end);
+        return problem.isPresent();
+    }
+
+    /** Rejects the request and returns true if the broker group's feature level does not include the feature. */
+    boolean lacks(Feature feature) {
+        return failsPrecondition(parts.state().features().whyDisabled(feature));
+    }
+
+    /** Rejects the request and returns true if creating the topic or consumer group would exceed the user's quota. */
+    boolean exceedsQuota(Resource resource, String name) {
+        return failsPrecondition(parts.leading()
+                .uses()
+                .reserve(() -> new AuthenticationResult(operator.user(), ""), resource, name)
+                .map(BrokerError::text));
+    }
+
+    /**
+     * Returns the timestamp for a settings change, or 0 if the feature level cannot store one.
+     *
+     * @param said the caller's timestamp; ignored if more than a day ahead, because it would override later changes
+     */
+    long changeTime(long said, long nowMillis) {
+        if (!parts.state().features().isOn(Feature.SPREAD)) {
+            return 0;
+        }
+        return said <= 0 || said > nowMillis + Duration.ofDays(1).toMillis() ? nowMillis : said;
+    }
+
+    /** Returns whether destructive changes can be undone, which requires support by all replicas. */
+    boolean canBeUndone() {
+        return parts.state().features().isOn(Feature.UNDO);
+    }
+
+    /** Returns the time until which a resource that is deleted now can be restored, or 0 for a permanent deletion. */
+    long deletedUntil(boolean forGood, long nowMillis) {
+        return forGood || !canBeUndone() ? 0 : nowMillis + UndoWindow.DELETION.toMillis();
+    }
+
+    /** Runs the action if this replica is the leader, and otherwise forwards the request to the leader. */
+    void onLeader(Runnable action) {
+        RaftStatus status = parts.node().status();
+        if (status.leading()) {
+            action.run();
+        } else {
+            forward(status.leader());
+        }
+    }
+
+    /** Works like {@link #onLeader(Runnable)}, but responds with {@code other} if the leader does not respond quickly. */
+    void onLeaderOr(A other, Runnable action) {
+        RaftStatus status = parts.node().status();
+        if (status.leading()) {
+            action.run();
+        } else {
+            forward(status.leader(), SHORT_TIMEOUT, why -> respond(other));
+        }
+    }
+
+    /**
+     * Forwards the request to the leader, or rejects it if it was already forwarded or no leader is known. Callable
+     * from any thread.
+     */
+    void forward(Optional<ReplicaId> leader) {
+        forward(leader, PeerAdminClient.TIMEOUT, this::end);
+    }
+
+    private void forward(Optional<ReplicaId> leader, Duration timeout, Consumer<AdminStatus> otherwise) {
+        if (operator.isForwarded() || leader.isEmpty()) {
+            otherwise.accept(AdminResponses.noLeader(parts.groupName()));
+            return;
+        }
+        var unused = atLeader.apply(leader.get(), timeout).whenComplete((answer, failure) -> {
+            if (failure == null) {
+                respond(answer);
+            } else {
+                otherwise.accept(noAnswer(leader.get(), Status.fromThrowable(AdminResponses.cause(failure))));
+            }
+        });
+    }
+
+    private static AdminStatus noAnswer(ReplicaId leader, Status status) {
+        return switch (status.getCode()) {
+            case UNIMPLEMENTED ->
+                AdminResponses.failedPrecondition("the leader, replica " + leader
+                        + ", runs an older version that does not support this command: upgrade that replica, or"
+                        + " transfer leadership with 'argosy raft transfer'");
+            case RESOURCE_EXHAUSTED ->
+                AdminResponses.failedPrecondition(
+                        "the leader, replica " + leader + ", is busy with other commands: " + status.getDescription());
+            default ->
+                AdminResponses.status(
+                        status.getCode() == Status.Code.UNAVAILABLE
+                                ? AdminCode.ADMIN_CODE_NO_LEADER
+                                : AdminCode.ADMIN_CODE_UNKNOWN_OUTCOME,
+                        "the leader, replica " + leader + ", did not respond: " + status);
+        };
+    }
+
+    /**
+     * Proposes the command if this replica is the leader, and otherwise forwards the request to the leader.
+     *
+     * @param type the class of the command's result
+     * @param applied converts the result to the response; runs on the applier thread
+     */
+    <R> void change(Command command, Class<R> type, Function<R, A> applied) {
+        parts.leading().proposals().propose(command, type, outcome -> {
+            if (outcome instanceof CommandProposer.Outcome.Done<R> done) {
+                respond(applied.apply(done.result()));
+            } else if (outcome instanceof CommandProposer.Outcome.NotLeader<R> notLeader) {
+                forward(notLeader.leader());
+            } else if (outcome instanceof CommandProposer.Outcome.Busy<R> busy) {
+                end(AdminResponses.failedPrecondition(busy.reason() + "; try again in a moment"));
+            } else {
+                end(AdminResponses.status(
+                        AdminCode.ADMIN_CODE_UNKNOWN_OUTCOME,
+                        "the leader changed while the request was in flight: check whether it took effect before"
+                                + " trying again"));
+            }
+        });
+    }
+}

@@ -1,0 +1,108 @@
+package io.argosy.broker.protocol.admin;
+
+import io.argosy.proto.v1.PassedOnBy;
+import io.argosy.wire.access.AccessPermission;
+import io.argosy.wire.access.AccessPermission.Action;
+import io.argosy.wire.access.AccessPermission.Resource;
+import io.argosy.wire.access.AccessTable;
+import io.argosy.wire.grpc.BlockingRpcExecutor;
+import io.argosy.wire.name.ResourceNames;
+import io.argosy.wire.name.ShellQuoting;
+import io.grpc.Context;
+import java.util.Optional;
+
+/**
+ * The caller of an admin request: either a user with permissions, or a holder of the cluster secret, who may do
+ * everything.
+ *
+ * @param user the user name; empty for a holder of the cluster secret
+ * @param principal the name that a holder of the cluster secret declared for itself
+ * @param address the remote address of the connection, as host:port
+ * @param isPrivate whether the connection is encrypted or comes from the same machine
+ * @param isForwarded whether another replica forwarded the request
+ */
+record AdminCaller(
+        String user, String principal, String address, boolean isPrivate, boolean isForwarded, AccessTable rights) {
+
+    /** The maximum length of a permission in an error message. The longest valid resource name fits. */
+    private static final int RIGHT_CHARS_MAX = 200;
+
+    private static final Context.Key<AdminCaller> CURRENT = Context.key("argosy-operator");
+
+    /**
+     * Returns the caller of the request that this thread is handling. Callbacks run on other threads, so call this
+     * beforehand.
+     */
+    static AdminCaller current() {
+        AdminCaller operator = CURRENT.get();
+        if (operator == null) {
+            throw new IllegalStateException("this thread is not serving an administrative request");
+        }
+        return operator;
+    }
+
+    Context in(Context context) {
+        Context own = context.withValue(CURRENT, this);
+        return isUser() ? BlockingRpcExecutor.inShareOf(user, own) : own;
+    }
+
+    boolean isUser() {
+        return !user.isEmpty();
+    }
+
+    boolean isSuperuser() {
+        return !isUser() || rights.isSuperuser(user);
+    }
+
+    boolean may(Action action, Resource resource, String name) {
+        return lacks(action, resource, name).isEmpty();
+    }
+
+    /** Returns the permission that the caller lacks for the action, or empty if the action is allowed. */
+    Optional<AccessPermission> lacks(Action action, Resource resource, String name) {
+        // Redrive progress is stored in an internal consumer group, which shares the permissions of the original group.
+        String owner = resource == Resource.GROUP && name.startsWith(ResourceNames.REDRIVE_PREFIX)
+                ? name.substring(ResourceNames.REDRIVE_PREFIX.length())
+                : name;
+        AccessPermission wanted = AccessPermission.to(action, resource, owner);
+        return !isUser() || rights.allows(user, wanted) ? Optional.empty() : Optional.of(wanted);
+    }
+
+    /** Returns whether listings may show the topic to this caller. */
+    boolean seesTopic(String name) {
+        return may(Action.DESCRIBE, Resource.TOPIC, name);
+    }
+
+    /** Returns whether listings may show the consumer group to this caller. */
+    boolean seesGroup(String name) {
+        return may(Action.DESCRIBE, Resource.GROUP, name);
+    }
+
+    /** Returns the error message for a user who lacks the permission. */
+    String denialText(AccessPermission lacks) {
+        String shown = shown(lacks);
+        int space = shown.indexOf(' ') + 1;
+        return "user '" + user + "' lacks the permission to " + shown
+                + "; a superuser grants it with 'argosy acl grant " + user + " " + shown.substring(0, space)
+                + ShellQuoting.quote(shown.substring(space)) + "'";
+    }
+
+    private static String shown(AccessPermission lacks) {
+        String right = lacks.toString();
+        return right.length() > RIGHT_CHARS_MAX ? right.substring(0, RIGHT_CHARS_MAX) + "..." : right;
+    }
+
+    /** Returns the resource of the permission, such as {@code topic:orders}. */
+    static String resource(AccessPermission lacks) {
+        String shown = shown(lacks);
+        return shown.substring(shown.indexOf(' ') + 1);
+    }
+
+    PassedOnBy toProto() {
+        return PassedOnBy.newBuilder()
+                .setUser(user)
+                .setPrincipal(principal)
+                .setAddress(address)
+                .build();
+    }
+}

@@ -1,0 +1,83 @@
+package io.argosy.broker.protocol.admin;
+
+import io.argosy.broker.leader.LeaderLayer;
+import io.argosy.broker.leader.access.ClientAuthorizer;
+import io.argosy.broker.leader.consume.ConsumeService;
+import io.argosy.broker.leader.core.MonotonicScheduler;
+import io.argosy.broker.leader.timer.TransactionCheckProgress;
+import io.argosy.broker.log.search.MessageHistory;
+import io.argosy.broker.log.search.MessageSearch;
+import io.argosy.broker.log.search.MessageSearchQuery;
+import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.topic.TopicTable;
+import io.argosy.proto.v1.DescribeReplicaResponse;
+import io.argosy.proto.v1.ReloadRequest;
+import io.argosy.proto.v1.ReloadResponse;
+import io.argosy.raft.RaftNode;
+import io.argosy.wire.auth.ClusterSecret;
+import java.time.Duration;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/**
+ * The broker components that admin commands read and modify.
+ *
+ * @param more adds information from other components to a {@code DescribeReplica} response
+ * @param stops the stop reasons that other replicas reported
+ * @param askedTransactions the number of status checks sent for each open transaction
+ * @param messages searches the messages stored on this replica
+ * @param cluster the cluster secret, which decrypts the users' secrets
+ */
+public record AdminDependencies(
+        String groupName,
+        RaftNode node,
+        ReplicatedState state,
+        LeaderLayer leading,
+        Consumer<DescribeReplicaResponse.Builder> more,
+        ReplicaStopReports stops,
+        TransactionCheckProgress askedTransactions,
+        MessageLookup messages,
+        ClientAuthorizer rights,
+        ClusterSecret cluster,
+        ProcessControls controls) {
+
+    /** The prefix of the client address in the comma-separated list {@link io.argosy.raft.RaftMember#services()}. */
+    public static final String SERVICE_CLIENT = "client=";
+
+    public static final String SERVICE_ADMIN = "admin=";
+
+    /**
+     * Operations that affect only this broker process.
+     *
+     * @param drain makes this replica avoid leadership for the given duration
+     * @param reload reloads the configuration; blocks on disk I/O
+     */
+    public record ProcessControls(
+            Consumer<Duration> drain, Function<ReloadRequest, ReloadResponse> reload, MonotonicScheduler timers) {}
+
+    /** Searches the messages stored on this replica. Both methods block on disk I/O. */
+    public interface MessageLookup {
+
+        /**
+         * Returns one page of the messages that match the query.
+         *
+         * @throws IllegalArgumentException if the query's continuation token is invalid
+         */
+        MessageSearch.Page find(MessageSearchQuery query);
+
+        /**
+         * Returns the history of the message with the given ID.
+         *
+         * @param group the only consumer group to include, or empty for all groups
+         */
+        MessageHistory life(String id, String group);
+    }
+
+    TopicTable topics() {
+        return state.topics();
+    }
+
+    ConsumeService consuming() {
+        return leading.consuming();
+    }
+}

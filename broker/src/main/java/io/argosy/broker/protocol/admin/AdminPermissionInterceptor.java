@@ -1,0 +1,116 @@
+package io.argosy.broker.protocol.admin;
+
+import com.google.protobuf.MessageLite;
+import io.argosy.wire.access.AccessPermission;
+import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.Status;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+
+/**
+ * A gRPC interceptor that checks a user's permissions for an admin request. List requests need no permission: their
+ * handlers ask {@link AdminCaller} about each item and return only those that the user may describe.
+ */
+record AdminPermissionInterceptor(AdminRpcTable calls) implements ServerInterceptor {
+
+    /** The maximum size of a user's request, the same as on the admin port. */
+    private static final int REQUEST_BYTES_MAX = AdminListener.REQUEST_BYTES_MAX;
+
+    private enum CallerKind {
+        USER,
+        SUPERUSER,
+        WITH_CLUSTER_SECRET
+    }
+
+    /**
+     * The access requirement of an RPC: the kind of caller, and the permissions that a user needs for a given request.
+     */
+    record RequiredAccess<Q>(CallerKind caller, Function<Q, List<AccessPermission>> rights) {
+
+        static <Q> RequiredAccess<Q> rights(Function<Q, List<AccessPermission>> rights) {
+            return new RequiredAccess<>(CallerKind.USER, rights);
+        }
+
+        static <Q> RequiredAccess<Q> nothing() {
+            return rights(request -> List.of());
+        }
+
+        static <Q> RequiredAccess<Q> superuser() {
+            return new RequiredAccess<>(CallerKind.SUPERUSER, request -> List.of());
+        }
+
+        /** Requires the cluster secret, which excludes even superusers. */
+        static <Q> RequiredAccess<Q> clusterSecret() {
+            return new RequiredAccess<>(CallerKind.WITH_CLUSTER_SECRET, request -> List.of());
+        }
+    }
+
+    @Override
+    public <Q, A> ServerCall.Listener<Q> interceptCall(
+            ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+        AdminCaller operator = AdminCaller.current();
+        RequiredAccess<Q> needs = calls.row(call.getMethodDescriptor()).needs();
+        if (needs.caller == CallerKind.WITH_CLUSTER_SECRET) {
+            return deny(
+                    call,
+                    "",
+                    "this command requires the cluster secret: pass --secret-file or set ARGOSY_SECRET_FILE."
+                            + " Run the command on a machine that can reach the admin ports of the brokers");
+        }
+        if (needs.caller == CallerKind.SUPERUSER && !operator.isSuperuser()) {
+            return deny(
+                    call,
+                    "",
+                    "user '" + operator.user()
+                            + "' is not a superuser, and only superusers can access users, keys, permissions, namespaces"
+                            + " and the audit log: ask a superuser to do this");
+        }
+        return new SimpleForwardingServerCallListener<>(next.startCall(call, headers)) {
+            private boolean refused;
+
+            @Override
+            public void onMessage(Q request) {
+                if (((MessageLite) request).getSerializedSize() > REQUEST_BYTES_MAX) {
+                    refused = true;
+                    deny(call, "", "the request is larger than the limit of " + REQUEST_BYTES_MAX + " bytes");
+                    return;
+                }
+                Optional<AccessPermission> lacks = lacks(operator, needs, request);
+                if (lacks.isPresent()) {
+                    refused = true;
+                    deny(call, AdminCaller.resource(lacks.get()), operator.denialText(lacks.get()));
+                } else {
+                    super.onMessage(request);
+                }
+            }
+
+            @Override
+            public void onHalfClose() {
+                if (!refused) {
+                    super.onHalfClose();
+                }
+            }
+        };
+    }
+
+    private static <Q> Optional<AccessPermission> lacks(AdminCaller operator, RequiredAccess<Q> needs, Q request) {
+        return needs.rights.apply(request).stream()
+                .flatMap(right -> operator.lacks(right.action(), right.resource(), right.name()).stream())
+                .findFirst();
+    }
+
+    /**
+     * Closes the call with a permission-denied error.
+     *
+     * @param resource the denied resource, for the audit event
+     */
+    private static <Q, A> ServerCall.Listener<Q> deny(ServerCall<Q, A> call, String resource, String why) {
+        call.close(Status.PERMISSION_DENIED.withDescription(why), AdminAuthInterceptors.deniedTrailers(resource));
+        return new ServerCall.Listener<>() {};
+    }
+}

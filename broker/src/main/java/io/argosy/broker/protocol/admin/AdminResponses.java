@@ -1,0 +1,129 @@
+package io.argosy.broker.protocol.admin;
+
+import com.google.protobuf.Message;
+import io.argosy.broker.leader.core.CommandProposer.Outcome;
+import io.argosy.broker.state.command.RetentionGracePeriod;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.proto.v1.AdminCode;
+import io.argosy.proto.v1.AdminStatus;
+import io.argosy.proto.v1.MemberInfo;
+import io.argosy.proto.v1.TopicInfo;
+import io.argosy.raft.Membership;
+import io.argosy.raft.RaftMember;
+import io.argosy.wire.route.DescribeClusterService;
+import io.grpc.MethodDescriptor;
+import io.grpc.MethodDescriptor.PrototypeMarshaller;
+import io.grpc.stub.StreamObserver;
+import java.util.concurrent.CompletionException;
+
+/** Builds the statuses and other common parts of admin responses. */
+final class AdminResponses {
+
+    static final AdminStatus OK =
+            AdminStatus.newBuilder().setCode(AdminCode.ADMIN_CODE_OK).build();
+
+    private static final int PAGE_DEFAULT = 1000;
+    private static final int PAGE_MAX = 10_000;
+
+    private AdminResponses() {}
+
+    static AdminStatus status(AdminCode code, String message) {
+        return AdminStatus.newBuilder().setCode(code).setMessage(message).build();
+    }
+
+    static AdminStatus invalid(String message) {
+        return status(AdminCode.ADMIN_CODE_INVALID_ARGUMENT, message);
+    }
+
+    static AdminStatus failedPrecondition(String message) {
+        return status(AdminCode.ADMIN_CODE_FAILED_PRECONDITION, message);
+    }
+
+    static AdminStatus notFound(String message) {
+        return status(AdminCode.ADMIN_CODE_NOT_FOUND, message);
+    }
+
+    static AdminStatus noLeader(String groupName) {
+        return status(
+                AdminCode.ADMIN_CODE_NO_LEADER,
+                "broker group " + groupName
+                        + " has no leader at the moment: try again in a second. If the error persists, run 'argosy"
+                        + " cluster status' to see which replicas are down");
+    }
+
+    /**
+     * Converts the outcome of a consumer group change to a response status.
+     *
+     * @param command the CLI command with which the operator can check whether the change took effect
+     */
+    static AdminStatus ofGroupChange(Outcome<?> outcome, String command) {
+        if (outcome.isDone()) {
+            return OK;
+        }
+        if (outcome instanceof Outcome.Rejected<?> refused) {
+            return failedPrecondition(refused.why().text());
+        }
+        if (outcome instanceof Outcome.NotLeader) {
+            return status(
+                    AdminCode.ADMIN_CODE_NO_LEADER,
+                    "the leader changed, and the request had no effect: try again in a second");
+        }
+        return status(
+                AdminCode.ADMIN_CODE_UNKNOWN_OUTCOME,
+                outcome.isBusy()
+                        ? "the log is not accepting writes, so the change has not been applied yet. The consumer"
+                                + " group waits until the log accepts writes again: run 'argosy cluster status' to see why"
+                        : "the leader changed while the request was in flight: run '" + command
+                                + "' to see whether it took effect");
+    }
+
+    /** Builds a response for the given RPC that contains only a status. */
+    @SuppressWarnings("unchecked") // The result is built from the RPC's own response prototype.
+    static <A> A of(MethodDescriptor<?, A> method, AdminStatus status) {
+        Message empty = (Message) ((PrototypeMarshaller<A>) method.getResponseMarshaller()).getMessagePrototype();
+        return (A) empty.newBuilderForType()
+                .setField(empty.getDescriptorForType().findFieldByName("status"), status)
+                .build();
+    }
+
+    static <T> void respond(StreamObserver<T> answers, T answer) {
+        answers.onNext(answer);
+        answers.onCompleted();
+    }
+
+    static MemberInfo info(RaftMember member, Membership membership) {
+        return MemberInfo.newBuilder()
+                .setReplicaId(member.id().value())
+                .setStoreUuid(DescribeClusterService.bytes(member.storeUuid()))
+                .setVoter(membership.voter(member.id()).isPresent())
+                .setPriority(member.priority())
+                .setPeerAddress(member.peerAddress())
+                .build();
+    }
+
+    static TopicInfo info(TopicView topic, long nowMillis) {
+        RetentionGracePeriod old =
+                nowMillis < topic.oldRetention().untilMillis() ? topic.oldRetention() : RetentionGracePeriod.NONE;
+        return TopicInfo.newBuilder()
+                .setName(topic.name())
+                .setTopicId(topic.topicId())
+                .setQueueCount(topic.queueCount())
+                .setRetentionMillis(topic.retention().toMillis())
+                .setWhenFull(TopicProtoConverter.toProto(topic.whenFull()))
+                .setType(TopicProtoConverter.toProto(topic.type()))
+                .setPermission(TopicProtoConverter.toProto(topic.permission()))
+                .setChangedMillis(topic.changedMillis())
+                .setOldRetentionMillis(old.retention().toMillis())
+                .setOldRetentionUntilMillis(old.untilMillis())
+                .build();
+    }
+
+    /** Returns the page size for a requested limit, applying the default and the maximum. */
+    static int pageSize(int limit) {
+        return limit <= 0 ? PAGE_DEFAULT : Math.min(limit, PAGE_MAX);
+    }
+
+    static Throwable cause(Throwable failure) {
+        return failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
+    }
+}

@@ -1,0 +1,452 @@
+package io.argosy.broker.protocol.admin;
+
+import io.argosy.broker.api.RecallHandle;
+import io.argosy.broker.protocol.admin.AdminPermissionInterceptor.RequiredAccess;
+import io.argosy.broker.protocol.admin.AuditEventFormatter.AuditRule;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.proto.v1.AdminGrpc;
+import io.argosy.proto.v1.AlterTopicRequest;
+import io.argosy.proto.v1.ChangeMembershipRequest;
+import io.argosy.proto.v1.ConfigureGroupRequest;
+import io.argosy.proto.v1.CreateTopicRequest;
+import io.argosy.proto.v1.DeleteGroupRequest;
+import io.argosy.proto.v1.DeleteTopicRequest;
+import io.argosy.proto.v1.DescribeGroupRequest;
+import io.argosy.proto.v1.DescribeTopicRequest;
+import io.argosy.proto.v1.DropFilterRequest;
+import io.argosy.proto.v1.ExplainMessageRequest;
+import io.argosy.proto.v1.ForgetTopicRequest;
+import io.argosy.proto.v1.ListClientsRequest;
+import io.argosy.proto.v1.PurgeTopicRequest;
+import io.argosy.proto.v1.RedriveRequest;
+import io.argosy.proto.v1.ReportStopResponse;
+import io.argosy.proto.v1.SeekGroupRequest;
+import io.argosy.proto.v1.UndeleteRequest;
+import io.argosy.wire.access.AccessPermission;
+import io.argosy.wire.access.AccessPermission.Action;
+import io.argosy.wire.access.AccessPermission.Resource;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.stub.ServerCalls;
+import java.time.InstantSource;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/**
+ * The table of admin RPCs. Each row defines an RPC's required permissions, audit rule and handler. Building the service
+ * fails if an RPC has no row.
+ */
+final class AdminRpcTable {
+
+    /** The access requirement and audit rule of one RPC. */
+    record RpcPolicy<Q>(RequiredAccess<Q> needs, AuditRule<Q> note) {}
+
+    private final Map<String, RpcPolicy<?>> rows = new HashMap<>();
+    private final ServerServiceDefinition.Builder service =
+            ServerServiceDefinition.builder(AdminGrpc.getServiceDescriptor());
+    private final AdminDependencies parts;
+    private final PeerAdminClient others;
+
+    AdminRpcTable(
+            AdminDependencies parts,
+            PeerAdminClient others,
+            FeatureLevelCommands features,
+            AuditRecorder changes,
+            InstantSource clock) {
+        this.parts = parts;
+        this.others = others;
+
+        TopicCommands topics = new TopicCommands(parts, clock);
+        row(
+                AdminGrpc.getCreateTopicMethod(),
+                topic(Action.MANAGE, CreateTopicRequest::getName),
+                AuditRule.ofTopic("create topic"),
+                withinQuota(Resource.TOPIC, request -> List.of(request.getName()), topics::createTopic));
+        row(
+                AdminGrpc.getAlterTopicMethod(),
+                topic(Action.MANAGE, AlterTopicRequest::getName),
+                AuditRule.ofTopic("alter topic"),
+                topics::alterTopic);
+        row(
+                AdminGrpc.getSpreadTopicMethod(),
+                RequiredAccess.rights(request -> Stream.concat(
+                                Stream.of(topic(Action.MANAGE, request.getName())),
+                                request.getReadersList().stream()
+                                        .map(reader -> group(Action.DESCRIBE, reader.getGroup())))
+                        .toList()),
+                AuditRule.ofTopic("spread topic"),
+                withinQuota(
+                        Resource.TOPIC,
+                        request -> List.of(request.getName()),
+                        withinQuota(
+                                Resource.GROUP,
+                                request -> request.getReadersList().stream()
+                                        .map(reader -> reader.getGroup())
+                                        .toList(),
+                                topics::spreadTopic)));
+        row(
+                AdminGrpc.getDeleteTopicMethod(),
+                topic(Action.MANAGE, DeleteTopicRequest::getName),
+                AuditRule.ofTopic("delete topic"),
+                topics::deleteTopic);
+        unaudited(
+                AdminGrpc.getDescribeTopicMethod(),
+                topic(Action.DESCRIBE, DescribeTopicRequest::getName),
+                topics::describeTopic);
+        unaudited(AdminGrpc.getListTopicsMethod(), RequiredAccess.nothing(), topics::listTopics);
+
+        UndeleteCommands deleted = new UndeleteCommands(parts, clock);
+        // Runs on the leader, because a follower may not have applied a deletion that was just acknowledged.
+        unaudited(AdminGrpc.getListDeletedMethod(), RequiredAccess.nothing(), atLeader(deleted::list));
+        row(
+                AdminGrpc.getUndeleteTopicMethod(),
+                toUndelete(Resource.TOPIC, Action.PUBLISH),
+                AuditRule.ofTopic("undelete topic", UndeleteRequest::getDryRun),
+                atLeader(
+                        Feature.UNDO,
+                        withinQuota(Resource.TOPIC, AdminRpcTable::restoredName, deleted::undeleteTopic)));
+        row(
+                AdminGrpc.getUndeleteGroupMethod(),
+                // The restored group includes its consumers' failure reasons.
+                toUndelete(Resource.GROUP, Action.SUBSCRIBE),
+                AuditRule.ofGroup("undelete group", UndeleteRequest::getDryRun),
+                atLeader(
+                        Feature.UNDO,
+                        withinQuota(Resource.GROUP, AdminRpcTable::restoredName, deleted::undeleteGroup)));
+        row(
+                AdminGrpc.getPurgeTopicMethod(),
+                topic(Action.MANAGE, PurgeTopicRequest::getName),
+                AuditRule.ofTopic("end deleted topic"),
+                atLeader(Feature.UNDO, deleted::purgeTopic));
+
+        ConsumerGroupCommands groups = new ConsumerGroupCommands(parts, clock);
+        row(
+                AdminGrpc.getConfigureGroupMethod(),
+                group(Action.MANAGE, ConfigureGroupRequest::getName),
+                AuditRule.ofGroup("configure group"),
+                withinQuota(
+                        Resource.GROUP,
+                        request -> request.getCreate() ? List.of(request.getName()) : List.of(),
+                        new GroupSettingCommands(parts, clock)::configure));
+        row(
+                AdminGrpc.getDeleteGroupMethod(),
+                group(Action.MANAGE, DeleteGroupRequest::getName),
+                AuditRule.ofGroup("delete group"),
+                atLeader(Feature.SETTINGS, groups::deleteGroup));
+        row(
+                AdminGrpc.getForgetTopicMethod(),
+                group(Action.MANAGE, ForgetTopicRequest::getGroup),
+                AuditRule.ofGroup("forget topic"),
+                atLeader(Feature.FORGET_TOPIC, groups::forgetTopic));
+        row(
+                AdminGrpc.getDropFilterMethod(),
+                group(Action.MANAGE, DropFilterRequest::getGroup),
+                AuditRule.ofGroup("drop filter"),
+                atLeader(Feature.KEPT_FILTERS, groups::dropFilter));
+        unaudited(
+                AdminGrpc.getDescribeGroupMethod(),
+                group(Action.DESCRIBE, DescribeGroupRequest::getName),
+                groups::describeGroup);
+        unaudited(AdminGrpc.getListGroupsMethod(), RequiredAccess.nothing(), groups::listGroups);
+        row(
+                AdminGrpc.getSeekGroupMethod(),
+                // The response reveals the topic's start and end offsets.
+                RequiredAccess.rights(request -> List.of(
+                        group(request.getDryRun() ? Action.DESCRIBE : Action.MANAGE, request.getGroup()),
+                        topic(Action.DESCRIBE, request.getTopic()))),
+                AuditRule.ofGroup("seek", SeekGroupRequest::getDryRun),
+                atLeader(Feature.ATTEMPTS, new OffsetResetCommands(parts)::seek));
+        unaudited(
+                AdminGrpc.getListClientsMethod(),
+                groupIfNamed(ListClientsRequest::getGroup),
+                atLeader(new ClientCommands(parts.leading().clients())::list));
+
+        MessageSearchCommands messages = new MessageSearchCommands(parts.topics(), parts.messages(), changes.noticed());
+        unaudited(
+                AdminGrpc.getFindMessagesMethod(),
+                // A search condition also reveals message content, so it needs the subscribe permission.
+                RequiredAccess.rights(
+                        request -> !request.getMessageId().isEmpty() || MessageSearchCommands.isInAllTopics(request)
+                                ? List.of()
+                                : conditional(
+                                        topic(Action.DESCRIBE, request.getTopic()),
+                                        topic(Action.SUBSCRIBE, request.getTopic()),
+                                        request.getKey(),
+                                        request.getTags(),
+                                        request.getSql())),
+                (request, call) -> messages.find(request, call.answers()));
+        unaudited(
+                AdminGrpc.getExplainMessageMethod(),
+                groupIfNamed(ExplainMessageRequest::getGroup),
+                (request, call) -> messages.explain(request, call.answers()));
+
+        RedriveCommands letters = new RedriveCommands(parts);
+        unaudited(
+                AdminGrpc.getListDeadLettersMethod(),
+                RequiredAccess.rights(request -> conditional(
+                        group(Action.DESCRIBE, request.getGroup()),
+                        group(Action.SUBSCRIBE, request.getGroup()),
+                        request.getTags(),
+                        request.getSql())),
+                letters::list);
+        RequiredAccess<RedriveRequest> toRedrive = RequiredAccess.rights(request -> conditional(
+                group(Action.MANAGE, request.getGroup()),
+                group(Action.SUBSCRIBE, request.getGroup()),
+                request.getTags(),
+                request.getSql()));
+        row(AdminGrpc.getRedriveMethod(), toRedrive, AuditRule.ofGroup(AuditEventFormatter.REDRIVE), letters::redrive);
+        row(
+                AdminGrpc.getRedriveToGroupMethod(),
+                toRedrive,
+                AuditRule.ofGroup(AuditEventFormatter.REDRIVE_TO_GROUP),
+                letters::redriveToGroup);
+        row(
+                AdminGrpc.getBuryMessageMethod(),
+                // The dead-letter message contains the whole message, which all readers of the group's dead-letter
+                // queue can see.
+                RequiredAccess.rights(request ->
+                        List.of(group(Action.MANAGE, request.getGroup()), topic(Action.SUBSCRIBE, request.getTopic()))),
+                AuditRule.ofGroup("make a dead letter"),
+                letters::bury);
+
+        DelayedMessageCommands timers = new DelayedMessageCommands(parts, clock);
+        unaudited(
+                AdminGrpc.getListTimersMethod(),
+                RequiredAccess.rights(request -> request.getTopic().isEmpty()
+                        ? List.of()
+                        : conditional(
+                                topic(Action.DESCRIBE, request.getTopic()),
+                                topic(Action.SUBSCRIBE, request.getTopic()),
+                                request.getKey())),
+                timers::list);
+        unaudited(AdminGrpc.getCountTimersMethod(), describeCluster(), timers::count);
+        row(
+                AdminGrpc.getRecallTimerMethod(),
+                RequiredAccess.rights(request -> ofHandle(request.getRecallHandle())),
+                AuditRule.of("recall message"),
+                timers::recall);
+
+        TransactionCommands transactions = new TransactionCommands(parts, clock);
+        unaudited(AdminGrpc.getListTransactionsMethod(), RequiredAccess.nothing(), transactions::list);
+        row(
+                AdminGrpc.getFinishTransactionMethod(),
+                RequiredAccess.rights(request -> ofHandle(request.getTransactionId())),
+                AuditRule.of("end transaction"),
+                transactions::finish);
+
+        ReplicaCommands replica = new ReplicaCommands(parts, features, clock);
+        unaudited(AdminGrpc.getDescribeReplicaMethod(), describeCluster(), replica::describeReplica);
+        unaudited(AdminGrpc.getScrubMethod(), RequiredAccess.clusterSecret(), replica::scrub);
+        maintenance(AdminGrpc.getBootstrapMethod(), "found broker group", replica::bootstrap);
+
+        ProcessControlCommands controls = new ProcessControlCommands(parts.controls());
+        maintenance(AdminGrpc.getDrainMethod(), "drain replica", controls::drain);
+        maintenance(AdminGrpc.getSetLogLevelMethod(), "set log level", controls::setLogLevel);
+        maintenance(AdminGrpc.getReloadMethod(), "reload configuration", controls::reload);
+
+        RaftMembershipCommands replicas = new RaftMembershipCommands(parts, features);
+        row(
+                AdminGrpc.getChangeMembershipMethod(),
+                RequiredAccess.clusterSecret(),
+                AuditRule.bestEffort("change replicas", ChangeMembershipRequest::hasJudgeRemovalId),
+                replicas::changeMembership);
+        maintenance(AdminGrpc.getTransferLeadershipMethod(), "transfer leadership", replicas::transferLeadership);
+        maintenance(AdminGrpc.getHoldFeaturesMethod(), "hold feature level", features::hold);
+        row(
+                AdminGrpc.getRaiseFeaturesMethod(),
+                RequiredAccess.clusterSecret(),
+                AuditRule.of("raise feature level"),
+                features::raise);
+
+        BrokerGroupDrainCommands stages = new BrokerGroupDrainCommands(parts, clock);
+        row(
+                AdminGrpc.getChangeStageMethod(),
+                RequiredAccess.superuser(),
+                AuditRule.of("change stage of broker group"),
+                atLeader(Feature.LEAVING, stages::change));
+        // Requires a superuser, because the response names all topics and consumer groups.
+        unaudited(AdminGrpc.getDescribeLeftMethod(), RequiredAccess.superuser(), atLeader(stages::describeLeft));
+
+        ClusterSettingsCommands settings = new ClusterSettingsCommands(parts, clock);
+        UserSecretEncryptor secrets = new UserSecretEncryptor(parts.cluster());
+        unaudited(AdminGrpc.getDescribeSettingsMethod(), RequiredAccess.superuser(), settings::describe);
+        row(
+                AdminGrpc.getReplaceSettingsMethod(),
+                RequiredAccess.superuser(),
+                AuditRule.of("change cluster settings"),
+                settings::replace);
+        row(
+                AdminGrpc.getListMissingRightsMethod(),
+                RequiredAccess.superuser(),
+                AuditRule.bestEffort("forget missing rights", request -> !request.getForget()),
+                settings::missing);
+        // Not audited, because it only encrypts and stores nothing.
+        unaudited(
+                AdminGrpc.getSealSecretMethod(),
+                RequiredAccess.superuser(),
+                (request, call) -> call.respond(secrets.seal(request, AdminCaller.current())));
+        // Needs no permission, because it describes only the caller.
+        unaudited(AdminGrpc.getDescribeCallerMethod(), RequiredAccess.nothing(), settings::describeCaller);
+
+        unaudited(AdminGrpc.getListChangesMethod(), RequiredAccess.superuser(), changes::list);
+        // RPCs between servers.
+        unaudited(
+                AdminGrpc.getListChangedSettingsMethod(),
+                RequiredAccess.clusterSecret(),
+                new SettingsSyncHandler(parts)::list);
+        unaudited(AdminGrpc.getNoteChangeMethod(), RequiredAccess.clusterSecret(), changes::note);
+        unaudited(AdminGrpc.getReportStopMethod(), RequiredAccess.clusterSecret(), (report, call) -> {
+            parts.stops().receive(report);
+            call.respond(ReportStopResponse.getDefaultInstance());
+        });
+    }
+
+    private <Q, A> void row(
+            MethodDescriptor<Q, A> method,
+            RequiredAccess<Q> needs,
+            AuditRule<Q> note,
+            BiConsumer<Q, AdminCall<A>> answers) {
+        rows.put(method.getFullMethodName(), new RpcPolicy<>(needs, note));
+        service.addMethod(
+                method,
+                ServerCalls.asyncUnaryCall((request, caller) ->
+                        answers.accept(request, new AdminCall<>(parts, others, method, request, caller))));
+    }
+
+    /** Adds an RPC that is not recorded in the audit log. */
+    private <Q, A> void unaudited(
+            MethodDescriptor<Q, A> method, RequiredAccess<Q> needs, BiConsumer<Q, AdminCall<A>> answers) {
+        row(method, needs, AuditRule.none(), answers);
+    }
+
+    /** Adds an RPC that needs the cluster secret, and that runs even if the audit log cannot record it. */
+    private <Q, A> void maintenance(MethodDescriptor<Q, A> method, String action, BiConsumer<Q, AdminCall<A>> answers) {
+        row(method, RequiredAccess.clusterSecret(), AuditRule.bestEffort(action), answers);
+    }
+
+    ServerServiceDefinition service() {
+        return service.build();
+    }
+
+    @SuppressWarnings("unchecked") // Each row is stored under the RPC that has its request type.
+    <Q> RpcPolicy<Q> row(MethodDescriptor<Q, ?> method) {
+        return (RpcPolicy<Q>)
+                Optional.ofNullable(rows.get(method.getFullMethodName())).orElseThrow();
+    }
+
+    /**
+     * Wraps a handler so that it runs only if the request stays within the user's quota.
+     *
+     * @param created returns the names of the topics or consumer groups that a request may create
+     */
+    private static <Q, A> BiConsumer<Q, AdminCall<A>> withinQuota(
+            Resource resource, Function<Q, List<String>> created, BiConsumer<Q, AdminCall<A>> answers) {
+        return (request, call) -> {
+            if (created.apply(request).stream().noneMatch(name -> call.exceedsQuota(resource, name))) {
+                answers.accept(request, call);
+            }
+        };
+    }
+
+    private static List<String> restoredName(UndeleteRequest request) {
+        return List.of(UndeleteCommands.newName(request));
+    }
+
+    /** Wraps a handler so that it runs on the leader. */
+    private static <Q, A> BiConsumer<Q, AdminCall<A>> atLeader(BiConsumer<Q, AdminCall<A>> answers) {
+        return (request, call) -> call.onLeader(() -> answers.accept(request, call));
+    }
+
+    /** Wraps a handler so that it runs on the leader, and rejects requests until the feature is enabled. */
+    private static <Q, A> BiConsumer<Q, AdminCall<A>> atLeader(Feature since, BiConsumer<Q, AdminCall<A>> answers) {
+        return (request, call) -> {
+            if (!call.lacks(since)) {
+                call.onLeader(() -> answers.accept(request, call));
+            }
+        };
+    }
+
+    private static <Q> RequiredAccess<Q> topic(Action action, Function<Q, String> name) {
+        return RequiredAccess.rights(request -> List.of(topic(action, name.apply(request))));
+    }
+
+    private static <Q> RequiredAccess<Q> group(Action action, Function<Q, String> name) {
+        return RequiredAccess.rights(request -> List.of(group(action, name.apply(request))));
+    }
+
+    private static <Q> RequiredAccess<Q> groupIfNamed(Function<Q, String> name) {
+        return RequiredAccess.rights(request ->
+                name.apply(request).isEmpty() ? List.of() : List.of(group(Action.DESCRIBE, name.apply(request))));
+    }
+
+    /**
+     * Returns the permissions needed to restore a resource. Permissions apply to names, so restoring under another name
+     * counts as reading the old resource and writing the new one.
+     *
+     * @param toWrite the action that writes to this kind of resource
+     */
+    private static RequiredAccess<UndeleteRequest> toUndelete(Resource resource, Action toWrite) {
+        return RequiredAccess.rights(request -> {
+            String from = request.getName();
+            String to = UndeleteCommands.newName(request);
+            AccessPermission manage = new AccessPermission(Action.MANAGE, resource, from, false);
+            return to.equals(from)
+                    ? List.of(manage)
+                    : List.of(
+                            manage,
+                            new AccessPermission(Action.MANAGE, resource, to, false),
+                            new AccessPermission(Action.SUBSCRIBE, resource, from, false),
+                            new AccessPermission(toWrite, resource, to, false));
+        });
+    }
+
+    private static <Q> RequiredAccess<Q> describeCluster() {
+        return RequiredAccess.rights(request -> List.of(AccessPermission.DESCRIBE_CLUSTER));
+    }
+
+    private static AccessPermission topic(Action action, String name) {
+        return new AccessPermission(action, Resource.TOPIC, name, false);
+    }
+
+    private static AccessPermission group(Action action, String name) {
+        return new AccessPermission(action, Resource.GROUP, name, false);
+    }
+
+    private static List<AccessPermission> conditional(
+            AccessPermission always, AccessPermission ifAsked, String... conditions) {
+        return Stream.of(conditions).allMatch(String::isEmpty) ? List.of(always) : List.of(always, ifAsked);
+    }
+
+    /**
+     * Returns the permissions needed for a recall handle or transaction ID. An invalid or foreign handle needs none,
+     * because the handler rejects it. An unknown topic needs the permission to manage the cluster, because the leader
+     * may know the topic and does not check permissions again.
+     */
+    private List<AccessPermission> ofHandle(String handle) {
+        return RecallHandle.decode(handle)
+                .filter(known -> known.brokerGroup().equals(parts.groupName()))
+                .map(known -> parts.topics()
+                        .stored(known.topicId())
+                        .map(TopicView::name)
+                        .map(AdminRpcTable::toManage)
+                        .orElse(List.of(AccessPermission.MANAGE_CLUSTER)))
+                .orElse(List.of());
+    }
+
+    /**
+     * Returns the permissions needed to manage the topic. A caller who may not see the topic gets the same error as for
+     * an unknown topic, so that permission is listed first.
+     */
+    private static List<AccessPermission> toManage(String topic) {
+        AccessPermission right = topic(Action.MANAGE, topic);
+        return AdminCaller.current().seesTopic(topic)
+                ? List.of(right)
+                : List.of(AccessPermission.MANAGE_CLUSTER, right);
+    }
+}

@@ -1,0 +1,175 @@
+package io.argosy.broker.protocol.admin;
+
+import com.google.protobuf.Descriptors.EnumValueDescriptor;
+import com.google.protobuf.Descriptors.FieldDescriptor.JavaType;
+import com.google.protobuf.Message;
+import io.argosy.broker.state.settings.ClusterSettingsApplier;
+import io.argosy.proto.v1.AdminGrpc;
+import io.argosy.proto.v1.AdminStatus;
+import io.argosy.proto.v1.NoteKind;
+import io.argosy.proto.v1.ReplaceSettingsRequest;
+import io.argosy.proto.v1.ReplaceSettingsResponse;
+import io.grpc.MethodDescriptor;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/** Builds the text of the audit event for an admin request. */
+final class AuditEventFormatter {
+
+    /** The maximum length of a text field in an audit event. It is small because many events are retained. */
+    static final int CHARS_MAX = 1000;
+
+    static final String REDRIVE = "send dead letters back";
+    static final String REDRIVE_TO_GROUP = "redrive dead letters to their group";
+
+    /**
+     * Defines which requests of an RPC are audited, and how they are described.
+     *
+     * @param action the name of the action, such as "create topic"; empty for a read-only RPC
+     * @param names maps each request field that names the changed resource to a prefix such as "topic:"
+     * @param optional whether the request is executed even if no leader can record the audit event
+     * @param readOnly tests whether a request is read-only, such as a dry run
+     */
+    record AuditRule<Q>(String action, Map<String, String> names, boolean optional, Predicate<Q> readOnly) {
+
+        /** Returns the rule for RPCs that are not audited: read-only RPCs and RPCs between servers. */
+        static <Q> AuditRule<Q> none() {
+            return new AuditRule<>("", Map.of(), false, request -> true);
+        }
+
+        static <Q> AuditRule<Q> of(String action) {
+            return new AuditRule<>(action, Map.of(), false, request -> false);
+        }
+
+        static <Q> AuditRule<Q> ofTopic(String action) {
+            return ofTopic(action, request -> false);
+        }
+
+        static <Q> AuditRule<Q> ofTopic(String action, Predicate<Q> looks) {
+            return new AuditRule<>(action, Map.of("name", "topic:"), false, looks);
+        }
+
+        static <Q> AuditRule<Q> ofGroup(String action) {
+            return ofGroup(action, request -> false);
+        }
+
+        static <Q> AuditRule<Q> ofGroup(String action, Predicate<Q> looks) {
+            return new AuditRule<>(action, Map.of("name", "group:", "group", "group:"), false, looks);
+        }
+
+        /**
+         * Returns a rule that audits on a best-effort basis, for commands that must work even when the disks are full
+         * and no audit event can be written.
+         */
+        static <Q> AuditRule<Q> bestEffort(String action) {
+            return bestEffort(action, request -> false);
+        }
+
+        static <Q> AuditRule<Q> bestEffort(String action, Predicate<Q> looks) {
+            return new AuditRule<>(action, Map.of(), true, looks);
+        }
+
+        boolean mayChange() {
+            return !action.isEmpty();
+        }
+    }
+
+    /**
+     * The description of one request in the audit log.
+     *
+     * @param resource the changed resource, or empty if the request names none
+     */
+    record AuditText(String action, String resource, String details, boolean optional) {
+
+        /** Returns a key that is equal for retries of a failed command and for all steps of a multi-step command. */
+        String changeKey() {
+            return action + '\n' + resource + '\n' + (isMultiStep() ? "" : details);
+        }
+
+        boolean isMultiStep() {
+            return action.equals(REDRIVE) || action.equals(REDRIVE_TO_GROUP);
+        }
+    }
+
+    private final ClusterSettingsApplier settings;
+
+    /**
+     * Creates a formatter.
+     *
+     * @param settings the current cluster settings, against which a requested change is compared
+     */
+    AuditEventFormatter(ClusterSettingsApplier settings) {
+        this.settings = settings;
+    }
+
+    /** Returns the kind of audit event that the RPC produces. */
+    static NoteKind kind(MethodDescriptor<?, ?> method) {
+        return method.getFullMethodName()
+                        .equals(AdminGrpc.getReplaceSettingsMethod().getFullMethodName())
+                ? NoteKind.NOTE_KIND_RIGHTS
+                : NoteKind.NOTE_KIND_CHANGE;
+    }
+
+    /** Describes the request, or returns empty if the request is read-only. */
+    <Q> Optional<AuditText> of(AuditRule<Q> note, Q asked) {
+        if (note.readOnly.test(asked)) {
+            return Optional.empty();
+        }
+        Message request = (Message) asked;
+        String details = request instanceof ReplaceSettingsRequest replace
+                ? ClusterSettingsDiff.text(settings.current(), replace.getTable())
+                : details(request, note.names.keySet());
+        return Optional.of(new AuditText(note.action, cut(resource(request, note.names)), cut(details), note.optional));
+    }
+
+    /** Extracts the status to record in the audit log from a response. */
+    static AdminStatus outcome(Message answer) {
+        return answer instanceof ReplaceSettingsResponse replaced && replaced.getOutdated()
+                ? AdminResponses.failedPrecondition("another command changed the same settings at the same time")
+                : (AdminStatus) answer.getField(answer.getDescriptorForType().findFieldByName("status"));
+    }
+
+    private static String cut(String text) {
+        return text.length() <= CHARS_MAX ? text : text.substring(0, CHARS_MAX) + "...";
+    }
+
+    private static String resource(Message request, Map<String, String> names) {
+        return request.getAllFields().entrySet().stream()
+                .filter(field -> names.containsKey(field.getKey().getName()))
+                .map(field -> names.get(field.getKey().getName()) + field.getValue())
+                .findFirst()
+                .orElse("");
+    }
+
+    /** Lists the fields that are set, except for bytes fields, which may contain secrets. */
+    private static String details(Message message, Set<String> without) {
+        return message.getAllFields().entrySet().stream()
+                .filter(field -> field.getKey().getJavaType() != JavaType.BYTE_STRING
+                        // The audit event has its own timestamp.
+                        && !field.getKey().getName().equals("changed_millis")
+                        && !without.contains(field.getKey().getName()))
+                .map(field -> field.getKey().getName().replace('_', ' ') + ' ' + value(field.getValue()))
+                .collect(Collectors.joining(", "));
+    }
+
+    private static String value(Object value) {
+        if (value instanceof List<?> values) {
+            return values.stream()
+                    .limit(CHARS_MAX)
+                    .map(AuditEventFormatter::one)
+                    .collect(Collectors.joining(", ", "[", "]"));
+        }
+        return one(value);
+    }
+
+    private static String one(Object value) {
+        if (value instanceof Message message) {
+            return '(' + details(message, Set.of()) + ')';
+        }
+        return value instanceof EnumValueDescriptor named ? named.getName() : value.toString();
+    }
+}

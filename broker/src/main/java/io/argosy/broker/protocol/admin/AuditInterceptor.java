@@ -1,0 +1,189 @@
+package io.argosy.broker.protocol.admin;
+
+import com.google.protobuf.Message;
+import io.argosy.proto.v1.AdminCode;
+import io.argosy.proto.v1.AdminStatus;
+import io.argosy.proto.v1.ChangeNote;
+import io.argosy.proto.v1.ChangeOutcome;
+import io.argosy.proto.v1.NoteChangeResponse;
+import io.grpc.Context;
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.Status;
+import java.util.Optional;
+import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A gRPC interceptor that records an audit event before an admin change is executed, and the outcome afterwards. The
+ * replica that first receives a request records it, so forwarded requests are not recorded again.
+ */
+final class AuditInterceptor implements ServerInterceptor {
+
+    private static final Logger log = LoggerFactory.getLogger(AuditInterceptor.class);
+
+    private final AuditRecorder changes;
+    private final AuditEventDeduplicator recent = new AuditEventDeduplicator();
+    private final AdminRpcTable calls;
+    private final AuditEventFormatter words;
+    private final ServerInterceptor threads;
+
+    /**
+     * Creates the interceptor.
+     *
+     * @param threads runs both the commands and the work of describing them for the audit log
+     */
+    AuditInterceptor(AuditRecorder changes, AdminRpcTable calls, AuditEventFormatter words, ServerInterceptor threads) {
+        this.changes = changes;
+        this.calls = calls;
+        this.words = words;
+        this.threads = threads;
+    }
+
+    @Override
+    public <Q, A> ServerCall.Listener<Q> interceptCall(
+            ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+        AdminCaller operator = AdminCaller.current();
+        if (operator.isForwarded()
+                || !calls.row(call.getMethodDescriptor()).note().mayChange()
+                || !changes.isEnabled()) {
+            return threads.interceptCall(call, headers, next);
+        }
+        // Switch to the command threads twice: to record the audit event, and then to execute the command.
+        return threads.interceptCall(call, headers, (taken, same) -> noted(operator, taken, same, next));
+    }
+
+    private <Q, A> ServerCall.Listener<Q> noted(
+            AdminCaller operator, ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+        OutcomeRecordingCall<Q, A> told = new OutcomeRecordingCall<>(call);
+        return new SimpleForwardingServerCallListener<>(threads.interceptCall(told, headers, next)) {
+            private @Nullable Q request;
+
+            @Override
+            public void onMessage(Q message) {
+                request = message;
+                super.onMessage(message);
+            }
+
+            @Override
+            public void onHalfClose() {
+                Optional<AuditEventFormatter.AuditText> what = request == null
+                        ? Optional.empty() // The handler rejects a call without a request.
+                        : words.of(calls.row(call.getMethodDescriptor()).note(), request);
+                if (what.isEmpty()) {
+                    super.onHalfClose();
+                    return;
+                }
+                Runnable change = Context.current().wrap(super::onHalfClose);
+                String caller = operator.toProto().toString();
+                AuditedChange running = new AuditedChange(caller, what.get());
+                OptionalLong noted = recent.begin(caller, what.get().changeKey(), System.nanoTime());
+                if (noted.isPresent()) {
+                    told.begin(running, noted.getAsLong());
+                    change.run();
+                    return;
+                }
+                ChangeNote note = note(operator, call.getMethodDescriptor(), what.get());
+                var unused = changes.note(note).thenAccept(answer -> {
+                    if (answer.getStatus().getCode() == AdminCode.ADMIN_CODE_OK) {
+                        told.begin(running, answer.getNumber());
+                        change.run();
+                    } else if (what.get().optional()) {
+                        log.warn(
+                                "an administrative change is recorded only in the broker log, not in the audit log cause={}",
+                                answer.getStatus().getMessage());
+                        AuditRecorder.write(0, note);
+                        change.run();
+                    } else {
+                        reject(call, answer);
+                    }
+                });
+            }
+        };
+    }
+
+    private static ChangeNote note(
+            AdminCaller operator, MethodDescriptor<?, ?> method, AuditEventFormatter.AuditText what) {
+        return ChangeNote.newBuilder()
+                .setKind(AuditEventFormatter.kind(method))
+                .setBy(operator.toProto())
+                .setAction(what.action())
+                .setResource(what.resource())
+                .setDetails(what.details())
+                .build();
+    }
+
+    /** Returns the error in the RPC's own response message, so that the caller can retry where appropriate. */
+    private static <A> void reject(ServerCall<?, A> call, NoteChangeResponse why) {
+        call.sendHeaders(new Metadata());
+        call.sendMessage(AdminResponses.of(call.getMethodDescriptor(), why.getStatus()));
+        call.close(Status.OK, new Metadata());
+    }
+
+    /** A change that is being executed and has an audit event. */
+    private record AuditedChange(String caller, AuditEventFormatter.AuditText what) {}
+
+    /** Records the response status as the outcome of the audit event. */
+    private final class OutcomeRecordingCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
+        private volatile Optional<AuditedChange> running = Optional.empty();
+        private volatile long number;
+        private AdminStatus status = AdminResponses.OK;
+
+        OutcomeRecordingCall(ServerCall<Q, A> call) {
+            super(call);
+        }
+
+        void begin(AuditedChange change, long noted) {
+            running = Optional.of(change);
+            number = noted;
+        }
+
+        @Override
+        public void sendMessage(A answer) {
+            status = AuditEventFormatter.outcome((Message) answer);
+            super.sendMessage(answer);
+        }
+
+        @Override
+        public void close(Status end, Metadata trailers) {
+            if (number != 0) {
+                AdminStatus outcome = end.isOk()
+                        ? status
+                        : AdminResponses.status(AdminCode.ADMIN_CODE_INTERNAL, String.valueOf(end.getDescription()));
+                long about = number;
+                running.filter(change -> outcome.getCode() != AdminCode.ADMIN_CODE_OK || change.what.isMultiStep())
+                        .ifPresent(change ->
+                                recent.allowReuse(change.caller, change.what.changeKey(), about, System.nanoTime()));
+                var unused = changes.recordOutcome(about, outcome(outcome)).thenAccept(answer -> {
+                    if (answer.getStatus().getCode() != AdminCode.ADMIN_CODE_OK) {
+                        log.warn(
+                                "cannot record the outcome of an administrative change in the audit log change={}"
+                                        + " outcome={} cause={}",
+                                about,
+                                outcome.getCode(),
+                                answer.getStatus().getMessage());
+                    }
+                });
+            }
+            super.close(end, trailers);
+        }
+
+        private static ChangeOutcome outcome(AdminStatus status) {
+            String why = status.getMessage();
+            return ChangeOutcome.newBuilder()
+                    .setCode(status.getCode())
+                    .setMessage(
+                            why.length() <= AuditEventFormatter.CHARS_MAX
+                                    ? why
+                                    : why.substring(0, AuditEventFormatter.CHARS_MAX))
+                    .build();
+        }
+    }
+}

@@ -1,0 +1,253 @@
+package io.argosy.broker.protocol.admin;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.MessageLite;
+import io.argosy.broker.leader.access.AccessAuditor;
+import io.argosy.broker.leader.core.CommandProposer;
+import io.argosy.broker.leader.core.CommandProposer.Outcome;
+import io.argosy.broker.state.audit.AuditLog;
+import io.argosy.broker.state.command.RecordAuditEvent;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.proto.v1.AdminCode;
+import io.argosy.proto.v1.AdminGrpc;
+import io.argosy.proto.v1.AdminStatus;
+import io.argosy.proto.v1.ChangeNote;
+import io.argosy.proto.v1.ChangeOutcome;
+import io.argosy.proto.v1.ListChangesRequest;
+import io.argosy.proto.v1.ListChangesResponse;
+import io.argosy.proto.v1.NoteChangeRequest;
+import io.argosy.proto.v1.NoteChangeResponse;
+import io.argosy.proto.v1.NoteKind;
+import io.argosy.proto.v1.NotedChange;
+import java.nio.ByteBuffer;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Records audit events in the replicated audit log through the leader, copies them to the broker's log file, and serves
+ * the request that lists them.
+ */
+final class AuditRecorder {
+
+    /** Logs one line per audit event, for external log collectors. */
+    private static final Logger log = LoggerFactory.getLogger("audit");
+
+    /** The number of events retained per user and kind. One user's events never evict those of another user. */
+    private static final int KEPT_OF_A_USER = 1_000;
+
+    /**
+     * The number of events retained for changes to users and permissions, and per kind for callers that are not users.
+     */
+    private static final int KEPT = 10_000;
+
+    private final AdminDependencies parts;
+    private final PeerAdminClient leaderAdmin;
+    private final InstantSource clock;
+    private final AccessAuditor noticed;
+
+    AuditRecorder(AdminDependencies parts, PeerAdminClient leaderAdmin, InstantSource clock) {
+        this.parts = parts;
+        this.leaderAdmin = leaderAdmin;
+        this.clock = clock;
+        this.noticed = parts.rights().missing().operators();
+        noticed.setSink(this::notice);
+    }
+
+    /** Returns the recorder of audit events other than changes: failed logins, denied requests and message reads. */
+    AccessAuditor noticed() {
+        return noticed;
+    }
+
+    private void notice(ChangeNote note) {
+        if (!recordsAllKinds()) {
+            write(0, note);
+            return;
+        }
+        var unused = note(note).thenAccept(answer -> {
+            if (answer.getStatus().getCode() != AdminCode.ADMIN_CODE_OK) {
+                write(0, note);
+            }
+        });
+    }
+
+    /** Returns whether the audit log is enabled, which requires all replicas to support its command. */
+    boolean isEnabled() {
+        return parts.state().features().isOn(Feature.AUDIT);
+    }
+
+    /**
+     * Returns whether events other than changes are recorded. They need separate retention limits, or they would evict
+     * the changes.
+     */
+    boolean recordsAllKinds() {
+        return parts.state().features().isOn(Feature.AUDIT_ROOMS);
+    }
+
+    /**
+     * Records a change before it is executed.
+     *
+     * @return the event number, or the reason why the event was not recorded; never completes exceptionally
+     */
+    CompletableFuture<NoteChangeResponse> note(ChangeNote note) {
+        return note(RecordAuditEvent.NEW, note).thenApply(answer -> {
+            if (answer.getStatus().getCode() == AdminCode.ADMIN_CODE_OK) {
+                write(answer.getNumber(), note);
+            }
+            return answer;
+        });
+    }
+
+    /** Records the outcome of the change with the given event number. The result is as in {@link #note(ChangeNote)}. */
+    CompletableFuture<NoteChangeResponse> recordOutcome(long about, ChangeOutcome outcome) {
+        if (outcome.getCode() != AdminCode.ADMIN_CODE_OK) {
+            log.info("change={} was not applied code={} why={}", about, outcome.getCode(), outcome.getMessage());
+        }
+        return note(about, outcome);
+    }
+
+    /**
+     * Writes an audit event to the broker's log file.
+     *
+     * @param number the event number, or 0 if the event is not in the replicated audit log
+     */
+    static void write(long number, ChangeNote note) {
+        log.info(
+                "change={} kind={} user={} address={} what={} {} details={}",
+                number,
+                note.getKind().name().replace("NOTE_KIND_", "").toLowerCase(Locale.ROOT),
+                note.getBy().getUser().isEmpty() ? "-" : note.getBy().getUser(),
+                note.getBy().getAddress(),
+                note.getAction(),
+                note.getResource(),
+                note.getDetails());
+    }
+
+    /**
+     * Proposes an audit record, forwarding it to the leader if necessary.
+     *
+     * @param about the number of the event whose outcome this is, or {@link RecordAuditEvent#NEW} for a new event
+     */
+    private CompletableFuture<NoteChangeResponse> note(long about, MessageLite content) {
+        NoteChangeRequest request = NoteChangeRequest.newBuilder()
+                .setAbout(about)
+                .setContent(content.toByteString())
+                .build();
+        CompletableFuture<NoteChangeResponse> noted = new CompletableFuture<>();
+        propose(request, outcome -> {
+            if (outcome instanceof Outcome.NotLeader<Long> elsewhere
+                    && elsewhere.leader().isPresent()) {
+                var unused = leaderAdmin
+                        .send(elsewhere.leader().get(), AdminGrpc.getNoteChangeMethod(), request)
+                        .whenComplete((answer, failure) -> noted.complete(
+                                failure == null
+                                        ? answer
+                                        : refused(AdminResponses.status(
+                                                AdminCode.ADMIN_CODE_NO_LEADER,
+                                                "nothing was changed because the leader did not respond: "
+                                                        + AdminResponses.cause(failure)))));
+            } else {
+                noted.complete(answer(outcome));
+            }
+        });
+        return noted;
+    }
+
+    /** Handles an audit record that another replica forwarded. */
+    void note(NoteChangeRequest request, AdminCall<NoteChangeResponse> call) {
+        propose(request, outcome -> call.respond(answer(outcome)));
+    }
+
+    private void propose(NoteChangeRequest request, Consumer<Outcome<Long>> listener) {
+        parts.leading().proposals().propose(command(request), Long.class, listener);
+    }
+
+    private RecordAuditEvent command(NoteChangeRequest request) {
+        ByteBuffer content = request.getContent().asReadOnlyByteBuffer();
+        if (request.getAbout() != RecordAuditEvent.NEW || !recordsAllKinds()) {
+            return new RecordAuditEvent(clock.millis(), request.getAbout(), content);
+        }
+        ChangeNote note = read(content);
+        String user = note.getBy().getUser();
+        String room = switch (note.getKind()) {
+            case NOTE_KIND_RIGHTS -> "rights";
+            case NOTE_KIND_LOGIN -> "login";
+            case NOTE_KIND_READ -> "read:" + user;
+            case NOTE_KIND_REFUSED -> "refused:" + user;
+            case NOTE_KIND_CHANGE, UNRECOGNIZED -> "change:" + user;
+        };
+        int kept = user.isEmpty() || note.getKind() == NoteKind.NOTE_KIND_RIGHTS ? KEPT : KEPT_OF_A_USER;
+        return new RecordAuditEvent(clock.millis(), RecordAuditEvent.NEW, room, kept, content);
+    }
+
+    /**
+     * Parses an audit event. An unparsable event comes from a newer version and is retained like an event without a
+     * user.
+     */
+    private static ChangeNote read(ByteBuffer content) {
+        try {
+            return ChangeNote.parseFrom(content.duplicate());
+        } catch (InvalidProtocolBufferException e) {
+            log.debug("a note of another program", e);
+            return ChangeNote.getDefaultInstance();
+        }
+    }
+
+    private NoteChangeResponse answer(CommandProposer.Outcome<Long> outcome) {
+        if (outcome instanceof Outcome.Done<Long> done) {
+            return NoteChangeResponse.newBuilder()
+                    .setStatus(AdminResponses.OK)
+                    .setNumber(done.result())
+                    .build();
+        }
+        if (outcome instanceof Outcome.Busy<Long> busy) {
+            return refused(AdminResponses.failedPrecondition(busy.reason() + "; try again in a moment"));
+        }
+        return refused(AdminResponses.noLeader(parts.groupName()));
+    }
+
+    private static NoteChangeResponse refused(AdminStatus why) {
+        return NoteChangeResponse.newBuilder().setStatus(why).build();
+    }
+
+    void list(ListChangesRequest request, AdminCall<ListChangesResponse> call) {
+        int size = AdminResponses.pageSize(request.getLimit());
+        List<NoteKind> kinds = request.getKindsCount() == 0
+                ? List.of(NoteKind.NOTE_KIND_CHANGE, NoteKind.NOTE_KIND_RIGHTS)
+                : request.getKindsList();
+        List<AuditLog.AuditEvent> found = parts.state()
+                .changes()
+                .newest(
+                        request.getBefore(),
+                        request.getSinceMillis(),
+                        size + 1,
+                        note -> kinds.contains(read(note).getKind()));
+        ListChangesResponse.Builder response =
+                ListChangesResponse.newBuilder().setStatus(AdminResponses.OK).setMore(found.size() > size);
+        try {
+            for (AuditLog.AuditEvent change : found.subList(0, Math.min(size, found.size()))) {
+                response.addChanges(toProto(change));
+            }
+        } catch (InvalidProtocolBufferException e) {
+            response.clear()
+                    .setStatus(
+                            AdminResponses.status(AdminCode.ADMIN_CODE_INTERNAL, "cannot parse an audit event: " + e));
+        }
+        call.respond(response.build());
+    }
+
+    private static NotedChange toProto(AuditLog.AuditEvent change) throws InvalidProtocolBufferException {
+        NotedChange.Builder told = NotedChange.newBuilder()
+                .setNumber(change.number())
+                .setAtMillis(change.millis())
+                .setNote(ChangeNote.parseFrom(change.note()));
+        if (change.outcome().isPresent()) {
+            told.setOutcome(ChangeOutcome.parseFrom(change.outcome().get()));
+        }
+        return told.build();
+    }
+}

@@ -1,0 +1,107 @@
+package io.argosy.broker.protocol.admin;
+
+import io.argosy.broker.leader.session.ClientDescription;
+import io.argosy.broker.state.command.BrokerGroupStage;
+import io.argosy.broker.state.command.ConfigureBrokerGroup;
+import io.argosy.broker.state.topic.BrokerGroupLifecycle;
+import io.argosy.proto.v1.AdminStatus;
+import io.argosy.proto.v1.ChangeStageRequest;
+import io.argosy.proto.v1.ChangeStageResponse;
+import io.argosy.proto.v1.DescribeLeftRequest;
+import io.argosy.proto.v1.DescribeLeftResponse;
+import io.argosy.proto.v1.Left;
+import io.argosy.server.session.ClientKind;
+import java.time.InstantSource;
+
+/** Handles the admin requests that drain, undrain and remove a broker group. They run on the group's leader. */
+final class BrokerGroupDrainCommands {
+    private final AdminDependencies parts;
+    private final InstantSource clock;
+    private final BrokerGroupLifecycle stage;
+
+    /** The index of the last applied entry, or 0 before the first. */
+    private volatile long appliedIndex;
+
+    BrokerGroupDrainCommands(AdminDependencies parts, InstantSource clock) {
+        this.parts = parts;
+        this.clock = clock;
+        this.stage = parts.topics().lifecycle();
+        parts.state()
+                .machine()
+                .onApplied(entries ->
+                        appliedIndex = entries.get(entries.size() - 1).index());
+    }
+
+    void describeLeft(DescribeLeftRequest request, AdminCall<DescribeLeftResponse> call) {
+        call.respond(left());
+    }
+
+    private DescribeLeftResponse left() {
+        DescribeLeftResponse.Builder left = RemainingDataScan.of(
+                parts.state(),
+                parts.leading().clients().subscriptionsByGroup(),
+                parts.groupName(),
+                DelayedMessageCommands.LOOKUPS_MAX);
+        long knownMillis = stage.propagatedMillis();
+        long producers = stage.current() == BrokerGroupStage.LEAVING && clock.millis() < knownMillis ? producers() : 0;
+        if (producers > 0) {
+            left.addLeft(Left.newBuilder()
+                    .setKind(Left.Kind.OLD_ROUTES)
+                    .setCount(producers)
+                    .setUntilMillis(knownMillis));
+        }
+        return left.setStatus(AdminResponses.OK)
+                .setLeaving(stage.current() == BrokerGroupStage.LEAVING)
+                .build();
+    }
+
+    private long producers() {
+        return parts.leading().clients().list("", Integer.MAX_VALUE, "").stream()
+                .filter(client ->
+                        client.type() == ClientKind.PRODUCER && client.end() == ClientDescription.DepartureKind.NONE)
+                .count();
+    }
+
+    void change(ChangeStageRequest request, AdminCall<ChangeStageResponse> call) {
+        switch (request.getStage()) {
+            case BROKER_GROUP_STAGE_SERVING -> propose(BrokerGroupStage.SERVING, 0, call);
+            case BROKER_GROUP_STAGE_LEAVING -> propose(BrokerGroupStage.LEAVING, 0, call);
+            case BROKER_GROUP_STAGE_GONE -> remove(call);
+            case BROKER_GROUP_STAGE_UNSPECIFIED, UNRECOGNIZED ->
+                call.end(AdminResponses.invalid(
+                        "the request does not specify whether to drain, undrain or remove the broker group"));
+        }
+    }
+
+    private void remove(AdminCall<ChangeStageResponse> call) {
+        // Read the index first, so that the state checked below is at least as new.
+        long emptyAtIndex = appliedIndex;
+        if (left().getLeftCount() > 0) {
+            call.end(refusal("is not drained yet: run 'argosy broker-group list' to see what remains"));
+        } else {
+            propose(BrokerGroupStage.GONE, emptyAtIndex, call);
+        }
+    }
+
+    private void propose(BrokerGroupStage wanted, long emptyAtIndex, AdminCall<ChangeStageResponse> call) {
+        call.change(new ConfigureBrokerGroup(clock.millis(), wanted, emptyAtIndex), BrokerGroupStage.class, now -> {
+            ChangeStageResponse.Builder answer = ChangeStageResponse.newBuilder();
+            if (now == wanted) {
+                return answer.setStatus(AdminResponses.OK).build();
+            }
+            return answer.setOvertaken(now == BrokerGroupStage.LEAVING)
+                    .setStatus(refusal(
+                            switch (now) {
+                                case SERVING -> "is not being drained: run 'argosy broker-group drain' first";
+                                case LEAVING ->
+                                    "received new data while the command was checking that it is empty: try again";
+                                case GONE -> "was permanently removed from the cluster";
+                            }))
+                    .build();
+        });
+    }
+
+    private AdminStatus refusal(String why) {
+        return AdminResponses.failedPrecondition("broker group " + parts.groupName() + " " + why);
+    }
+}

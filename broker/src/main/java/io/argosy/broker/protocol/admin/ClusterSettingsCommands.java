@@ -1,0 +1,151 @@
+package io.argosy.broker.protocol.admin;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.argosy.broker.leader.access.ClusterSettingsConverter;
+import io.argosy.broker.leader.access.MissingPermissionTracker;
+import io.argosy.broker.state.command.ReplaceClusterSettings;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.settings.ClusterSettingsApplier;
+import io.argosy.proto.v1.ClusterSettings;
+import io.argosy.proto.v1.DescribeCallerRequest;
+import io.argosy.proto.v1.DescribeCallerResponse;
+import io.argosy.proto.v1.DescribeSettingsRequest;
+import io.argosy.proto.v1.DescribeSettingsResponse;
+import io.argosy.proto.v1.ListMissingRightsRequest;
+import io.argosy.proto.v1.ListMissingRightsResponse;
+import io.argosy.proto.v1.MissingRight;
+import io.argosy.proto.v1.ReplaceSettingsRequest;
+import io.argosy.proto.v1.ReplaceSettingsResponse;
+import io.argosy.wire.access.AccessTable;
+import io.argosy.wire.access.ClusterSettingsValidator;
+import java.time.InstantSource;
+import java.util.Optional;
+
+/**
+ * Handles the admin requests for cluster settings, such as users and permissions. Any replica serves reads. The leader
+ * of the settings' home broker group executes changes.
+ */
+record ClusterSettingsCommands(AdminDependencies parts, InstantSource clock) {
+
+    /**
+     * The maximum number of missing permissions in one response. An operator grants more than that in several rounds.
+     */
+    private static final int MISSING_MAX = 1000;
+
+    void describe(DescribeSettingsRequest request, AdminCall<DescribeSettingsResponse> call) {
+        DescribeSettingsResponse.Builder response = DescribeSettingsResponse.newBuilder()
+                .setStatus(AdminResponses.OK)
+                .setReady(parts.state().features().isOn(Feature.SHARED_SETTINGS))
+                .setEnforcesTenantLimits(parts.state().features().isOn(Feature.TENANT_LIMITS));
+        parts.state()
+                .settings()
+                .current()
+                .filter(own -> !request.hasKnown()
+                        || own.version().isNewerThan(ClusterSettingsConverter.version(request.getKnown()))
+                        || !own.version()
+                                .cluster()
+                                .equals(ClusterSettingsConverter.version(request.getKnown())
+                                        .cluster()))
+                .ifPresent(own -> response.setTable(ClusterSettingsConverter.toProto(own)));
+        call.respond(response.build());
+    }
+
+    void replace(ReplaceSettingsRequest request, AdminCall<ReplaceSettingsResponse> call) {
+        if (call.lacks(Feature.SHARED_SETTINGS)) {
+            return;
+        }
+        if (!ClusterSettingsConverter.isValid(request.getTable().getStamp())) {
+            call.end(AdminResponses.invalid(
+                    "the cluster settings in the request are invalid: they have no cluster ID or no version"));
+            return;
+        }
+        ClusterSettings next;
+        try {
+            next = ClusterSettings.parseFrom(request.getTable().getContent());
+        } catch (InvalidProtocolBufferException e) {
+            call.end(AdminResponses.invalid("the cluster settings cannot be read: " + e.getMessage()));
+            return;
+        }
+        if (call.isInvalid(ClusterSettingsValidator.problem(next))) {
+            return;
+        }
+        if (ClusterSettingsValidator.addsTenantLimits(current(), next) && call.lacks(Feature.TENANT_LIMITS)) {
+            return;
+        }
+        ReplaceClusterSettings command = ClusterSettingsConverter.command(
+                clock.millis(),
+                request.hasChanged() ? request.getChanged() : ReplaceClusterSettings.COPY,
+                request.getTable());
+        call.change(
+                command,
+                ClusterSettingsApplier.Outcome.class,
+                outcome -> ReplaceSettingsResponse.newBuilder()
+                        .setStatus(AdminResponses.OK)
+                        .setOutdated(outcome == ClusterSettingsApplier.Outcome.OUTDATED)
+                        .build());
+    }
+
+    private ClusterSettings current() {
+        return parts.state()
+                .settings()
+                .current()
+                .flatMap(ClusterSettingsCommands::content)
+                .orElse(ClusterSettings.getDefaultInstance());
+    }
+
+    void missing(ListMissingRightsRequest request, AdminCall<ListMissingRightsResponse> call) {
+        ListMissingRightsResponse.Builder response =
+                ListMissingRightsResponse.newBuilder().setStatus(AdminResponses.OK);
+        MissingPermissionTracker missing = parts.rights().missing();
+        response.setSinceMillis(missing.sinceMillis()).setIncomplete(missing.isIncomplete());
+        missing.list().stream()
+                .limit(MISSING_MAX)
+                .map(ClusterSettingsCommands::toProto)
+                .forEach(response::addRights);
+        if (request.getForget()) {
+            missing.reset();
+        }
+        call.respond(response.build());
+    }
+
+    void describeCaller(DescribeCallerRequest request, AdminCall<DescribeCallerResponse> call) {
+        AdminCaller operator = AdminCaller.current();
+        ClusterSettings settings = current();
+        call.respond(DescribeCallerResponse.newBuilder()
+                .setStatus(AdminResponses.OK)
+                .setUser(operator.user())
+                .setSuperuser(operator.isSuperuser())
+                .setAccess(settings.getAccess())
+                .addAllGrants(settings.getGrantsList().stream()
+                        .filter(grant -> grant.getUser().equals(operator.user())
+                                || grant.getUser().equals(AccessTable.EVERYONE))
+                        .toList())
+                .build());
+    }
+
+    private static Optional<ClusterSettings> content(ReplaceClusterSettings settings) {
+        try {
+            return Optional.of(ClusterSettings.parseFrom(settings.content()));
+        } catch (InvalidProtocolBufferException e) {
+            return Optional
+                    .empty(); // Written by a newer version. Users were authenticated against the previous settings.
+        }
+    }
+
+    private static MissingRight toProto(MissingPermissionTracker.MissingPermission missing) {
+        return MissingRight.newBuilder()
+                .setUser(missing.identity().user())
+                .setProblem(
+                        missing.onlyRoute()
+                                ? "the client has only looked up the topic's route so far. If the client is a producer,"
+                                        + " grant the publish permission instead"
+                                : missing.identity().problem())
+                .setClient(missing.clientId())
+                .setAddress(missing.address())
+                .setAction(missing.right().action().proto())
+                .setResource(missing.right().resourceText())
+                .setTimes(missing.times())
+                .setLastMillis(missing.lastMillis())
+                .build();
+    }
+}

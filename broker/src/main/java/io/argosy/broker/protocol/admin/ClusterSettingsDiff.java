@@ -1,0 +1,131 @@
+package io.argosy.broker.protocol.admin;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.argosy.broker.state.command.ReplaceClusterSettings;
+import io.argosy.proto.v1.AccessMode;
+import io.argosy.proto.v1.ClusterSettings;
+import io.argosy.proto.v1.Grant;
+import io.argosy.proto.v1.SettingsTable;
+import io.argosy.proto.v1.User;
+import io.argosy.wire.access.AccessPermission.Action;
+import io.argosy.wire.access.Quota;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Describes a change of users and permissions as text for the audit log. It mentions changed secrets without showing
+ * them.
+ */
+final class ClusterSettingsDiff {
+
+    private final List<String> changes = new ArrayList<>();
+
+    private ClusterSettingsDiff() {}
+
+    /**
+     * Returns the differences as comma-separated text.
+     *
+     * @param before this replica's settings; if the home group's leader has newer ones, it rejects the change
+     */
+    static String text(Optional<ReplaceClusterSettings> before, SettingsTable after) {
+        try {
+            ClusterSettings from = before.isPresent()
+                    ? ClusterSettings.parseFrom(before.get().content())
+                    : ClusterSettings.getDefaultInstance();
+            ClusterSettingsDiff difference = new ClusterSettingsDiff();
+            difference.compare(from, ClusterSettings.parseFrom(after.getContent()));
+            String home = after.getStamp().getHome();
+            if (before.isPresent() && !before.get().version().home().equals(home)) {
+                difference.changes.add("home " + home);
+            }
+            return String.join(", ", difference.changes);
+        } catch (InvalidProtocolBufferException e) {
+            return "not readable";
+        }
+    }
+
+    private void compare(ClusterSettings before, ClusterSettings after) {
+        if (before.getAccess() != after.getAccess()) {
+            changes.add("access " + word(after.getAccess()));
+        }
+        if (before.getSignaturesEnd() != after.getSignaturesEnd()) {
+            changes.add(after.getSignaturesEnd() ? "signatures end" : "signatures do not end");
+        }
+        Map<String, User> users = new LinkedHashMap<>();
+        before.getUsersList().forEach(user -> users.put(user.getName(), user));
+        for (User user : after.getUsersList()) {
+            compare(Optional.ofNullable(users.remove(user.getName())), user);
+        }
+        users.keySet().forEach(name -> changes.add("delete user " + name));
+        Set<Grant> had = new HashSet<>(before.getGrantsList());
+        Set<Grant> has = new HashSet<>(after.getGrantsList());
+        after.getGrantsList().stream()
+                .filter(grant -> !had.contains(grant))
+                .forEach(grant -> changes.add("grant " + text(grant)));
+        before.getGrantsList().stream()
+                .filter(grant -> !has.contains(grant))
+                .forEach(grant -> changes.add("revoke " + text(grant)));
+        after.getNamespacesList().stream()
+                .filter(namespace -> !before.getNamespacesList().contains(namespace))
+                .forEach(namespace -> changes.add("create namespace " + namespace));
+        before.getNamespacesList().stream()
+                .filter(namespace -> !after.getNamespacesList().contains(namespace))
+                .forEach(namespace -> changes.add("delete namespace " + namespace));
+        if (!before.getLockedKeysList().equals(after.getLockedKeysList())) {
+            changes.add("key of the users' secrets");
+        }
+    }
+
+    private void compare(Optional<User> before, User after) {
+        String name = after.getName();
+        if (before.isEmpty()) {
+            changes.add("create user " + name);
+        } else if (!before.get().getSecretsList().equals(after.getSecretsList())) {
+            int more = after.getSecretsCount() - before.get().getSecretsCount();
+            changes.add((more > 0 ? "second secret" : more < 0 ? "end of the older secret" : "secrets") + " of user "
+                    + name);
+        }
+        User from = before.orElse(User.getDefaultInstance());
+        if (from.getSuperuser() != after.getSuperuser()) {
+            changes.add("user " + name + (after.getSuperuser() ? " is a superuser" : " is no superuser"));
+        }
+        if (from.getDisabled() != after.getDisabled()) {
+            changes.add("user " + name + (after.getDisabled() ? " is disabled" : " is enabled"));
+        }
+        if (from.getRemotingAdminDisabled() != after.getRemotingAdminDisabled()) {
+            changes.add("user " + name + " remoting-admin " + !after.getRemotingAdminDisabled());
+        }
+        if (from.getCertificatesSinceMillis() != after.getCertificatesSinceMillis()) {
+            changes.add("certificates of user " + name + " since "
+                    + Instant.ofEpochMilli(after.getCertificatesSinceMillis()));
+        }
+        for (Quota quota : Quota.values()) {
+            long limit = quota.of(after);
+            if (quota.of(from) != limit) {
+                changes.add("user " + name + " " + quota.label() + " " + (limit == 0 ? "none" : limit));
+            }
+        }
+    }
+
+    private static String word(AccessMode mode) {
+        return switch (mode) {
+            case ACCESS_MODE_OFF -> "off";
+            case ACCESS_MODE_LOG -> "log";
+            case ACCESS_MODE_ON, UNRECOGNIZED -> "on";
+        };
+    }
+
+    private static String text(Grant grant) {
+        String action = Action.of(grant.getAction())
+                .map(known -> known.name().toLowerCase(Locale.ROOT))
+                .orElse("unknown");
+        return grant.getUser() + ' ' + action + ' ' + grant.getResource();
+    }
+}

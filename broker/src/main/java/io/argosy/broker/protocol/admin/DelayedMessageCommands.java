@@ -1,0 +1,145 @@
+package io.argosy.broker.protocol.admin;
+
+import io.argosy.broker.api.RecallHandle;
+import io.argosy.broker.leader.timer.UpcomingDelayedMessages;
+import io.argosy.broker.state.command.CancelPendingMessage;
+import io.argosy.broker.state.pending.PendingMessage;
+import io.argosy.broker.state.pending.PendingMessageTable;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.proto.v1.AdminCode;
+import io.argosy.proto.v1.AdminStatus;
+import io.argosy.proto.v1.CountTimersRequest;
+import io.argosy.proto.v1.CountTimersResponse;
+import io.argosy.proto.v1.ListTimersRequest;
+import io.argosy.proto.v1.ListTimersResponse;
+import io.argosy.proto.v1.RecallTimerRequest;
+import io.argosy.proto.v1.RecallTimerResponse;
+import io.argosy.proto.v1.TimerInfo;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.stream.LongStream;
+
+/** Handles the admin requests that list, count and recall delayed messages. */
+record DelayedMessageCommands(AdminDependencies parts, InstantSource clock) {
+
+    private static final int BUCKETS_MAX = 10_000;
+
+    /** The maximum number of message lookups per request. They take about a second with a cold cache. */
+    static final int LOOKUPS_MAX = 100_000;
+
+    /**
+     * Lists the delayed messages that are due next. Forwards the request to the leader while this replica is still
+     * backfilling its log.
+     */
+    void list(ListTimersRequest request, AdminCall<ListTimersResponse> call) {
+        if (parts.node().status().hollow()) {
+            call.onLeader(() -> listHere(request, call));
+        } else {
+            listHere(request, call);
+        }
+    }
+
+    private void listHere(ListTimersRequest request, AdminCall<ListTimersResponse> call) {
+        Optional<TopicView> topic = parts.topics().topic(request.getTopic());
+        if (!request.getTopic().isEmpty() && topic.isEmpty()) {
+            call.end(TopicCommands.noSuchTopic(request.getTopic()));
+            return;
+        }
+        MessageVisibility rights = new MessageVisibility(AdminCaller.current(), parts.topics());
+        Predicate<PendingMessage> ofTopic = topic.isPresent()
+                ? message -> topic.get().topicId() == message.topicId()
+                : message -> rights.sees(message.topicId())
+                        && (request.getKey().isEmpty() || rights.reads(message.topicId()));
+        UpcomingDelayedMessages<TimerInfo> next = UpcomingDelayedMessages.of(
+                parts.state().pending(),
+                request.getKey().isEmpty() ? ofTopic : ofTopic.and(message -> hasKey(message, request.getKey())),
+                message -> info(message, rights),
+                AdminResponses.pageSize(request.getLimit()),
+                LOOKUPS_MAX);
+        ListTimersResponse.Builder response = ListTimersResponse.newBuilder()
+                .setStatus(next.scanEndMillis().isEmpty() ? AdminResponses.OK : partial(next));
+        response.addAllTimers(next.messages());
+        call.respond(response.build());
+    }
+
+    private boolean hasKey(PendingMessage message, String key) {
+        return PendingMessageSummary.of(message, parts.leading().bodies())
+                .keys()
+                .contains(key);
+    }
+
+    private static AdminStatus partial(UpcomingDelayedMessages<?> next) {
+        return AdminResponses.status(
+                AdminCode.ADMIN_CODE_OK,
+                "too many delayed messages to list: messages due after "
+                        + Instant.ofEpochMilli(next.scanEndMillis().orElseThrow()) + " are omitted");
+    }
+
+    private TimerInfo info(PendingMessage message, MessageVisibility rights) {
+        TimerInfo.Builder info = TimerInfo.newBuilder()
+                .setTopic(parts.topics().nameOf(message.topicId()))
+                .setDueMillis(message.dueMillis());
+        PendingMessageSummary content =
+                PendingMessageSummary.of(message, parts.leading().bodies());
+        if (rights.reads(message.topicId())) {
+            info.addAllKeys(content.keys());
+        }
+        RecallHandle handle = new RecallHandle(
+                parts.groupName(), message.topicId(), message.dueMillis(), message.ticket(), content.id());
+        return info.setMessageId(content.label())
+                .setRecallHandle(handle.encode())
+                .build();
+    }
+
+    void count(CountTimersRequest request, AdminCall<CountTimersResponse> call) {
+        long spanMillis = Math.max(1, request.getSpanMillis());
+        int buckets = Math.max(1, Math.min(request.getBuckets(), BUCKETS_MAX));
+        long fromMillis = clock.millis() / spanMillis * spanMillis; // Align buckets, such as to whole hours.
+        long[] counts = new long[buckets];
+        PendingMessageCounter waiting = new PendingMessageCounter(parts.state().pending(), LOOKUPS_MAX);
+        PendingMessageCounter.Accuracy accuracy =
+                waiting.perSpan(fromMillis, spanMillis, buckets, span -> counts[span]++);
+        PendingMessageCounter.DelayedCount delayed = waiting.delayed();
+        CountTimersResponse.Builder response = CountTimersResponse.newBuilder()
+                .setStatus(AdminResponses.status(AdminCode.ADMIN_CODE_OK, waiting.caveats(accuracy, delayed)))
+                .setFromMillis(fromMillis)
+                .setAll(Math.max(delayed.messages(), LongStream.of(counts).sum()))
+                .setAllBytes(parts.state().pending().totals().bytes());
+        LongStream.of(counts).forEach(response::addCounts);
+        call.respond(response.build());
+    }
+
+    void recall(RecallTimerRequest request, AdminCall<RecallTimerResponse> call) {
+        Optional<RecallHandle> handle = RecallHandle.decode(request.getRecallHandle());
+        if (handle.isEmpty()) {
+            call.end(AdminResponses.invalid(
+                    "invalid recall handle: run 'argosy timer list -o json' to list the handles"));
+            return;
+        }
+        RecallHandle known = handle.get();
+        if (!known.brokerGroup().equals(parts.groupName())) {
+            call.end(AdminResponses.invalid("the message is stored in broker group " + known.brokerGroup()
+                    + ": select that broker group with --broker-group"));
+            return;
+        }
+        call.change(
+                new CancelPendingMessage(clock.millis(), known.ticket(), known.topicId()),
+                PendingMessageTable.CancelResult.class,
+                withdrawal -> recalled(known, withdrawal, clock.millis()));
+    }
+
+    private static RecallTimerResponse recalled(
+            RecallHandle handle, PendingMessageTable.CancelResult withdrawal, long nowMillis) {
+        AdminStatus status = switch (withdrawal) {
+            case DONE, AGAIN -> AdminResponses.OK;
+            case GONE, OTHER_TOPIC, COMMITTED ->
+                AdminResponses.notFound("message " + handle.messageId() + ": " + handle.fate(nowMillis));
+        };
+        return RecallTimerResponse.newBuilder()
+                .setMessageId(handle.messageId())
+                .setStatus(status)
+                .build();
+    }
+}

@@ -1,0 +1,44 @@
+package io.argosy.broker.protocol.admin;
+
+import io.argosy.broker.state.group.ConsumerGroupTable;
+import io.argosy.broker.state.group.ConsumerGroupTable.NackedMessage;
+import io.argosy.broker.state.topic.TopicCatalog;
+import io.argosy.proto.v1.GroupFailure;
+import io.argosy.wire.protocol.ConsumerFailureText;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Counts a consumer group's messages that await redelivery, grouped by the failure reason that the consumer reported.
+ */
+record FailureReasonCounter(ConsumerGroupTable progress, TopicCatalog topics) {
+
+    private static final int SCAN_MAX = 2000;
+    private static final int KINDS_MAX = 10;
+
+    /** Returns the failure reasons that the caller may read, most frequent first. */
+    List<GroupFailure> of(String group, MessageVisibility rights) {
+        List<NackedMessage> refused = progress.nacked(group, topicId -> rights.readsFailures(topicId, group), SCAN_MAX);
+        Map<NackedMessage, GroupFailure.Builder> byKind = new LinkedHashMap<>();
+        for (NackedMessage message : refused) {
+            String kind = ConsumerFailureText.kind(message.failure());
+            GroupFailure.Builder counted = byKind.computeIfAbsent(
+                    new NackedMessage(message.topicId(), kind),
+                    first -> GroupFailure.newBuilder()
+                            .setTopic(topics.nameOf(message.topicId()))
+                            .setFailure(message.failure())
+                            .setMore(refused.size() == SCAN_MAX));
+            counted.setMessages(counted.getMessages() + 1);
+            if (!counted.getFailure().equals(message.failure())) {
+                counted.setFailure(kind);
+            }
+        }
+        return byKind.values().stream()
+                .map(GroupFailure.Builder::build)
+                .sorted(Comparator.comparingLong(GroupFailure::getMessages).reversed())
+                .limit(KINDS_MAX)
+                .toList();
+    }
+}

@@ -1,0 +1,129 @@
+package io.argosy.broker.protocol.admin;
+
+import io.argosy.broker.leader.upgrade.FeatureLevelComponents;
+import io.argosy.broker.leader.upgrade.FeatureLevelUpgrader.Outcome;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.proto.v1.AddLearner;
+import io.argosy.proto.v1.AdminCode;
+import io.argosy.proto.v1.AdminGrpc;
+import io.argosy.proto.v1.AdminStatus;
+import io.argosy.proto.v1.DescribeReplicaRequest;
+import io.argosy.proto.v1.DescribeReplicaResponse;
+import io.argosy.proto.v1.HoldFeaturesRequest;
+import io.argosy.proto.v1.HoldFeaturesResponse;
+import io.argosy.proto.v1.RaiseFeaturesRequest;
+import io.argosy.proto.v1.RaiseFeaturesResponse;
+import io.argosy.raft.ChangeRejection;
+import io.argosy.raft.ChangeRejection.Reason;
+import io.argosy.raft.RaftAdminResult;
+import io.argosy.raft.ReplicaId;
+import io.argosy.server.config.HostPort;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Handles the admin requests that show, hold and raise the feature level, and checks that a new replica supports the
+ * broker group's level.
+ */
+record FeatureLevelCommands(FeatureLevelComponents upgrade, PeerAdminClient others) {
+
+    private static final Logger log = LoggerFactory.getLogger(FeatureLevelCommands.class);
+
+    void describe(DescribeReplicaResponse.Builder response) {
+        response.setFeatureLevel(upgrade.hold().level())
+                .setFeatureLevelInForce(upgrade.level().current())
+                .setFeatureLevelOfProgram(Feature.LEVEL_SUPPORTED)
+                .setFeatureRiseMillis(
+                        upgrade.rise().risesIn().map(Duration::toMillis).orElse(0L));
+    }
+
+    /** Asks another replica for its feature level. A version that reports none counts as the lowest level. */
+    CompletableFuture<Integer> fetchLevel(ReplicaId member) {
+        return others.send(member, AdminGrpc.getDescribeReplicaMethod(), DescribeReplicaRequest.getDefaultInstance())
+                .thenApply(FeatureLevelCommands::level);
+    }
+
+    private static int level(DescribeReplicaResponse answer) {
+        return Math.max(Feature.LEVEL_FIRST, answer.getFeatureLevel());
+    }
+
+    /**
+     * Adds the replica if it supports the broker group's feature level, which the leader checks through the replica's
+     * admin port. A replica that does not respond is added anyway: if it is too old, it stops itself and logs the
+     * reason.
+     */
+    CompletableFuture<RaftAdminResult> admit(
+            AddLearner newcomer, boolean leading, Supplier<CompletableFuture<RaftAdminResult>> add) {
+        if (!leading) {
+            return add.get();
+        }
+        return others.sendTo(
+                        HostPort.parse(newcomer.getAdminAddress()),
+                        AdminGrpc.getDescribeReplicaMethod(),
+                        DescribeReplicaRequest.getDefaultInstance())
+                .handle((answer, failure) -> {
+                    if (failure != null) {
+                        log.warn(
+                                "the new replica does not respond on its admin port, so its feature level cannot be"
+                                        + " checked replica={} address={} cause={}",
+                                newcomer.getReplicaId(),
+                                newcomer.getAdminAddress(),
+                                failure.toString());
+                    }
+                    return failure == null ? level(answer) : Feature.LEVEL_SUPPORTED;
+                })
+                .thenCompose(known -> upgrade.rise().admit(known, add).orElseGet(() -> tooOld(newcomer, known)));
+    }
+
+    private CompletableFuture<RaftAdminResult> tooOld(AddLearner newcomer, int known) {
+        return CompletableFuture.completedFuture(new RaftAdminResult.Rejected(new ChangeRejection(
+                Reason.OLDER_PROGRAM,
+                "replica " + newcomer.getReplicaId() + " supports feature level " + known
+                        + ", but the broker group is at level "
+                        + upgrade.level().current()
+                        + ". Upgrade the replica to the same version as the other replicas, then add it again")));
+    }
+
+    void hold(HoldFeaturesRequest request, AdminCall<HoldFeaturesResponse> call) {
+        call.end(hold(request.getLevel()));
+    }
+
+    private AdminStatus hold(int level) {
+        int inForce = upgrade.level().current();
+        if (level < Feature.LEVEL_FIRST) {
+            return AdminResponses.invalid("the lowest feature level is " + Feature.LEVEL_FIRST);
+        }
+        if (level < inForce) {
+            return AdminResponses.failedPrecondition(
+                    "the broker group is already at feature level " + inForce + ", and the level cannot be lowered");
+        }
+        try {
+            upgrade.hold().hold(level);
+        } catch (IOException e) {
+            log.error("the feature level cannot be held", e);
+            return AdminResponses.status(AdminCode.ADMIN_CODE_INTERNAL, "cannot save the feature level hold: " + e);
+        }
+        log.info("this replica now advertises feature level {}", upgrade.hold().level());
+        return AdminResponses.OK;
+    }
+
+    void raise(RaiseFeaturesRequest request, AdminCall<RaiseFeaturesResponse> call) {
+        var unused = upgrade.rise().raiseNow().thenAccept(outcome -> {
+            if (outcome instanceof Outcome.NotLeader notLeader) {
+                call.forward(notLeader.leader());
+                return;
+            }
+            AdminStatus status = outcome instanceof Outcome.Blocked refused
+                    ? AdminResponses.failedPrecondition(refused.why())
+                    : AdminResponses.OK;
+            call.respond(RaiseFeaturesResponse.newBuilder()
+                    .setStatus(status)
+                    .setLevel(upgrade.level().current())
+                    .build());
+        });
+    }
+}

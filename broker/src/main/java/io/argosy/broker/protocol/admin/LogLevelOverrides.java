@@ -1,0 +1,94 @@
+package io.argosy.broker.protocol.admin;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.LoggerContext;
+import io.argosy.broker.leader.core.MonotonicScheduler;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
+
+/** Changes log levels temporarily at an operator's request. Requires Logback. */
+final class LogLevelOverrides {
+
+    private static final org.slf4j.Logger log = LoggerFactory.getLogger(LogLevelOverrides.class);
+
+    private static final List<String> LEVELS = List.of("error", "warn", "info", "debug", "trace");
+    private static final Duration TIME_MAX = Duration.ofDays(1);
+
+    /**
+     * The root of Argosy's loggers. Library loggers are excluded, because they would log client requests including
+     * credentials.
+     */
+    private static final String ALL = "io.argosy";
+
+    /**
+     * An active override of a logger's level.
+     *
+     * @param before the level to restore, or null if the logger inherited its level
+     */
+    private record LevelOverride(@Nullable Level before, long number) {}
+
+    private final LoggerContext loggers;
+    private final MonotonicScheduler timers;
+
+    // Guarded by this, because requests and timers run on different threads.
+    private final Map<String, LevelOverride> changes = new HashMap<>();
+    private long count;
+
+    /** Creates an instance for the loggers of this process. */
+    LogLevelOverrides(MonotonicScheduler timers) {
+        this((LoggerContext) LoggerFactory.getILoggerFactory(), timers);
+    }
+
+    LogLevelOverrides(LoggerContext loggers, MonotonicScheduler timers) {
+        this.loggers = loggers;
+        this.timers = timers;
+    }
+
+    /**
+     * Sets a log level for the given duration.
+     *
+     * @param part a broker package or a module; empty for all of Argosy
+     * @return the reason why the request is invalid, or empty on success
+     */
+    synchronized Optional<String> set(String level, String part, Duration time) {
+        if (!LEVELS.contains(level)) {
+            return Optional.of("the log level must be one of " + String.join(", ", LEVELS));
+        }
+        if (time.isNegative() || time.isZero() || time.compareTo(TIME_MAX) > 0) {
+            return Optional.of("the duration of the log level change must be greater than 0 and at most one day");
+        }
+        List<String> packages = part.isEmpty() ? List.of(ALL) : LogComponents.packagesOf(part);
+        if (packages.isEmpty()) {
+            return Optional.of(
+                    "there is no such component; use one of the components that have written log messages so far: "
+                            + String.join(
+                                    ", ",
+                                    LogComponents.namesOf(
+                                            loggers.getLoggerList().stream().map(Logger::getName))));
+        }
+        packages.forEach(name -> override(loggers.getLogger(name), level, time));
+        return Optional.empty();
+    }
+
+    private void override(Logger logger, String level, Duration time) {
+        LevelOverride earlier = changes.get(logger.getName());
+        LevelOverride change = new LevelOverride(earlier == null ? logger.getLevel() : earlier.before, ++count);
+        changes.put(logger.getName(), change);
+        log.info("log level set of={} level={} forSeconds={}", logger.getName(), level, time.toSeconds());
+        logger.setLevel(Level.toLevel(level));
+        timers.schedule(time.toNanos(), () -> end(logger, change));
+    }
+
+    private synchronized void end(Logger logger, LevelOverride change) {
+        if (changes.remove(logger.getName(), change)) {
+            logger.setLevel(change.before);
+            log.info("log level restored of={}", logger.getName());
+        }
+    }
+}

@@ -1,0 +1,343 @@
+package io.argosy.broker.protocol.admin;
+
+import io.argosy.broker.leader.access.AccessAuditor;
+import io.argosy.broker.log.search.MessageHistory;
+import io.argosy.broker.log.search.MessageSearch;
+import io.argosy.broker.log.search.MessageSearchHit;
+import io.argosy.broker.log.search.MessageSearchQuery;
+import io.argosy.broker.state.filter.IllegalFilterException;
+import io.argosy.broker.state.filter.MessageFilter;
+import io.argosy.broker.state.store.StoreClosedException;
+import io.argosy.broker.state.topic.TopicCatalog;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.proto.v1.AdminCode;
+import io.argosy.proto.v1.AdminStatus;
+import io.argosy.proto.v1.ExplainMessageRequest;
+import io.argosy.proto.v1.ExplainMessageResponse;
+import io.argosy.proto.v1.FindMessagesRequest;
+import io.argosy.proto.v1.FindMessagesResponse;
+import io.argosy.proto.v1.FoundMessage;
+import io.argosy.proto.v1.LifeEvent;
+import io.argosy.proto.v1.MessageFate;
+import io.argosy.proto.v1.MessagePlace;
+import io.argosy.raft.RaftNode.NotCommittedException;
+import io.argosy.wire.access.AccessPermission;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.StreamObserver;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Handles the admin requests that search this replica's messages or show the history of one message. */
+final class MessageSearchCommands {
+
+    private static final Logger log = LoggerFactory.getLogger(MessageSearchCommands.class);
+
+    private static final int LIMIT_MAX = 1000;
+    private static final long WAIT_MILLIS = 1000;
+
+    /** Topic IDs start at 1. */
+    private static final int NO_TOPIC = 0;
+
+    /** Limits concurrent searches, so that threads remain free for other admin requests. */
+    private static final class SearchLimiter {
+        private final Semaphore searches;
+
+        /** Lets one more search wait for a permit, because most searches are short. */
+        private final Semaphore waiting = new Semaphore(1);
+
+        SearchLimiter(int searches) {
+            this.searches = new Semaphore(searches);
+        }
+
+        boolean enter() {
+            if (searches.tryAcquire()) {
+                return true;
+            }
+            if (!waiting.tryAcquire()) {
+                return false;
+            }
+            try {
+                return searches.tryAcquire(WAIT_MILLIS, TimeUnit.MILLISECONDS);
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                return false;
+            } finally {
+                waiting.release();
+            }
+        }
+
+        void leave() {
+            searches.release();
+        }
+    }
+
+    private final SearchLimiter forSecret = new SearchLimiter(2);
+
+    /** Allows one more search than a single user has threads, so that one user cannot take all permits. */
+    private final SearchLimiter forUsers = new SearchLimiter(3);
+
+    private final TopicCatalog topics;
+    private final AdminDependencies.MessageLookup messages;
+    private final AccessAuditor noticed;
+
+    /**
+     * Creates the handler.
+     *
+     * @param noticed records in the audit log which caller reads which topic
+     */
+    MessageSearchCommands(TopicCatalog topics, AdminDependencies.MessageLookup messages, AccessAuditor noticed) {
+        this.noticed = noticed;
+        this.topics = topics;
+        this.messages = messages;
+    }
+
+    void find(FindMessagesRequest request, StreamObserver<FindMessagesResponse> answers) {
+        FindMessagesResponse.Builder response = FindMessagesResponse.newBuilder();
+        answer(answers, response::setStatus, response::build, () -> {
+            Optional<TopicView> topic = topics.topic(request.getTopic());
+            if (request.getMessageId().isEmpty() && topic.isEmpty() && !isInAllTopics(request)) {
+                return TopicCommands.noSuchTopic(request.getTopic());
+            }
+            MessageSearch.Page page = messages.find(new MessageSearchQuery(
+                    request.getMessageId(),
+                    isInAllTopics(request)
+                            ? readableTopics()
+                            : topic.map(named -> Set.of(named.topicId())).orElse(Set.of()),
+                    request.getKey(),
+                    filter(request),
+                    request.getFromMillis(),
+                    request.getToMillis() == 0 ? Long.MAX_VALUE : request.getToMillis(),
+                    request.getNewestFirst(),
+                    request.getLimit() == 0 ? LIMIT_MAX : Math.min(request.getLimit(), LIMIT_MAX),
+                    request.getNext()));
+            add(page.messages(), response);
+            response.setNext(page.next()).setEnd(page.end());
+            if (!isGuess(request.getKey()) && (response.getMessagesCount() > 0 || !isGuess(request.getMessageId()))) {
+                response.setReadBytes(page.readBytes()).setDiskBytes(page.diskBytes());
+            }
+            return AdminResponses.OK;
+        });
+    }
+
+    /**
+     * Returns whether the request searches all topics by key. Such a search needs no permission, because it covers only
+     * topics that the caller may read.
+     */
+    static boolean isInAllTopics(FindMessagesRequest request) {
+        return request.getTopic().isEmpty() && !request.getKey().isEmpty();
+    }
+
+    /**
+     * Returns the topics that the caller may read. Other topics are excluded before the search, so that limits and
+     * paging reveal nothing about them.
+     */
+    private Set<Integer> readableTopics() {
+        MessageVisibility rights = new MessageVisibility(AdminCaller.current(), topics);
+        return topics.all().stream()
+                .map(TopicView::topicId)
+                .filter(topicId -> rights.sees(topicId) && rights.reads(topicId))
+                .collect(Collectors.toSet());
+    }
+
+    /**
+     * Returns whether a user is searching by ID or key. The number of bytes read would then reveal whether some topic
+     * has such a message.
+     */
+    private static boolean isGuess(String idOrKey) {
+        return AdminCaller.current().isUser() && !idOrKey.isEmpty();
+    }
+
+    /**
+     * Returns the request's filter. A search by ID ignores the filter, because a match would reveal the message's
+     * content.
+     */
+    private static MessageFilter filter(FindMessagesRequest request) {
+        if (!request.getMessageId().isEmpty()) {
+            return MessageFilter.ofTags("");
+        }
+        return request.getSql().isEmpty()
+                ? MessageFilter.ofTags(request.getTags())
+                : MessageFilter.ofSql(request.getSql());
+    }
+
+    void explain(ExplainMessageRequest request, StreamObserver<ExplainMessageResponse> answers) {
+        ExplainMessageResponse.Builder response = ExplainMessageResponse.newBuilder();
+        answer(answers, response::setStatus, response::build, () -> {
+            MessageHistory life = messages.life(request.getMessageId(), request.getGroup());
+            response.setPartial(!life.whole());
+            addHistory(life, response);
+            if (!response.getMessage().isEmpty() || !isGuess(request.getMessageId())) {
+                response.setReadBytes(life.readBytes());
+            }
+            return AdminResponses.OK;
+        });
+    }
+
+    /**
+     * Adds the messages that the caller may see. Others are omitted, so that a search by ID cannot reveal other users'
+     * topics.
+     */
+    private void add(List<MessageSearchHit> found, FindMessagesResponse.Builder response) {
+        if (found.isEmpty()) {
+            return;
+        }
+        AdminCaller operator = AdminCaller.current();
+        MessageVisibility rights = new MessageVisibility(operator, topics);
+        Set<String> read = new HashSet<>();
+        for (MessageSearchHit message : found) {
+            if (rights.sees(message.topicId())) {
+                response.addMessages(found(message, rights));
+                if (rights.reads(message.topicId())) {
+                    read.add(rights.storedName(message.topicId()));
+                }
+            }
+        }
+        read.forEach(topic -> noticed.read(operator.toProto(), topic));
+    }
+
+    /**
+     * Adds the visible part of a message's history to the response. The permissions of the topic that the message was
+     * first sent to apply.
+     */
+    private void addHistory(MessageHistory life, ExplainMessageResponse.Builder response) {
+        Optional<MessageHistory.QueuePosition> origin = Stream.concat(
+                        life.events().stream().map(MessageHistory.Event::place),
+                        life.fates().stream().map(MessageHistory.GroupStatus::place))
+                .findFirst();
+        if (origin.isEmpty() && life.message().isEmpty()) {
+            return;
+        }
+        AdminCaller operator = AdminCaller.current();
+        MessageVisibility rights = new MessageVisibility(operator, topics);
+        int topicId = origin.map(MessageHistory.QueuePosition::topicId).orElse(NO_TOPIC);
+        if (!rights.sees(topicId)) {
+            return; // Respond as if the message did not exist.
+        }
+        Optional<AccessPermission> lacks = rights.toRead(topicId);
+        lacks.ifPresent(right -> response.setLacks(right.toString()));
+        life.message().ifPresent(message -> response.setMessage(MessageVisibility.shown(message, lacks.isEmpty())));
+        if (life.message().isPresent() && lacks.isEmpty()) {
+            noticed.read(operator.toProto(), rights.storedName(topicId));
+        }
+        Predicate<MessageHistory.QueuePosition> seen = place -> rights.sees(place.topicId());
+        life.events().stream()
+                .filter(event -> seen.test(event.place()) && event.to().stream().allMatch(seen))
+                .filter(event -> event.group().isEmpty() || operator.seesGroup(event.group()))
+                .forEach(event -> response.addEvents(toProto(event, rights)));
+        life.fates().stream()
+                .filter(fate -> seen.test(fate.place()) && operator.seesGroup(fate.group()))
+                .forEach(fate -> response.addFates(toProto(fate)));
+    }
+
+    private <T> void answer(
+            StreamObserver<T> answers,
+            Consumer<AdminStatus> status,
+            Supplier<T> response,
+            Supplier<AdminStatus> question) {
+        SearchLimiter room = AdminCaller.current().isUser() ? forUsers : forSecret;
+        if (!room.enter()) {
+            answers.onError(busy("this replica is busy with other searches: try again in a moment"));
+            return;
+        }
+        try {
+            status.accept(runSearch(question));
+        } catch (NotCommittedException e) {
+            log.debug("the log is being replaced", e);
+            answers.onError(busy("this replica is copying its log from another replica: try again in a moment"));
+            return;
+        } catch (StatusRuntimeException e) {
+            answers.onError(e); // The caller lacks a permission.
+            return;
+        } finally {
+            room.leave();
+        }
+        AdminResponses.respond(answers, response.get());
+    }
+
+    /** Returns a retryable error, which makes the caller try another replica and then retry. */
+    private static StatusRuntimeException busy(String why) {
+        return Status.RESOURCE_EXHAUSTED.withDescription(why).asRuntimeException();
+    }
+
+    private static AdminStatus runSearch(Supplier<AdminStatus> question) {
+        try {
+            return question.get();
+        } catch (NotCommittedException | StatusRuntimeException | StoreClosedException e) {
+            throw e;
+        } catch (IllegalFilterException | IllegalArgumentException e) {
+            return AdminResponses.invalid(String.valueOf(e.getMessage()));
+        } catch (RuntimeException e) {
+            log.error("a search failed", e);
+            return AdminResponses.status(AdminCode.ADMIN_CODE_INTERNAL, "the search failed: " + e);
+        }
+    }
+
+    private FoundMessage found(MessageSearchHit message, MessageVisibility rights) {
+        Optional<AccessPermission> lacks = rights.toRead(message.topicId());
+        FoundMessage.Builder found = FoundMessage.newBuilder()
+                .setMessage(MessageVisibility.shown(message.bytes(), lacks.isEmpty()))
+                .setTopic(topics.nameOf(message.topicId()))
+                .setQueueId(message.queueId())
+                .setStoredMillis(message.storedMillis());
+        lacks.ifPresent(right -> found.setLacks(right.toString()));
+        message.offset().ifPresent(found::setOffset);
+        message.dueMillis().ifPresent(found::setDueMillis);
+        return found.build();
+    }
+
+    private LifeEvent toProto(MessageHistory.Event event, MessageVisibility rights) {
+        LifeEvent.Builder told = LifeEvent.newBuilder()
+                .setWhat(event.what().name())
+                .setMillis(event.millis())
+                .setLogIndex(event.logIndex())
+                .setTerm(event.term())
+                .setPlace(toProto(event.place()))
+                .setGroup(event.group())
+                .setClient(event.client())
+                .setAttempt(event.attempt())
+                .setUntilMillis(event.untilMillis())
+                .setReason(event.reason())
+                .setLast(event.last());
+        if (rights.readsFailures(event.place().topicId(), event.group())) {
+            told.setFailure(event.failure());
+        }
+        event.to().ifPresent(place -> told.setTo(toProto(place)));
+        event.committedMillis().ifPresent(told::setCommittedMillis);
+        return told.build();
+    }
+
+    private MessageFate toProto(MessageHistory.GroupStatus fate) {
+        return MessageFate.newBuilder()
+                .setGroup(fate.group())
+                .setPlace(toProto(fate.place()))
+                .setState(fate.state().name())
+                .setAttempts(fate.attempts())
+                .setClient(fate.client())
+                .setUntilMillis(fate.untilMillis())
+                .addAllFilters(fate.filters())
+                .setLast(fate.last())
+                .build();
+    }
+
+    private MessagePlace toProto(MessageHistory.QueuePosition place) {
+        MessagePlace.Builder told = MessagePlace.newBuilder()
+                .setTopic(topics.nameOf(place.topicId()))
+                .setQueueId(place.queueId());
+        if (place.offset() >= 0) {
+            told.setOffset(place.offset());
+        }
+        return told.build();
+    }
+}

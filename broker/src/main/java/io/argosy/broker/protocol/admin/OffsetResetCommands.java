@@ -1,0 +1,123 @@
+package io.argosy.broker.protocol.admin;
+
+import io.argosy.broker.leader.consume.ConsumeService.ResetMode;
+import io.argosy.broker.state.group.ConsumerGroupViews.GroupView;
+import io.argosy.broker.state.group.ConsumerGroupViews.QueueView;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.proto.v1.AdminStatus;
+import io.argosy.proto.v1.SeekGroupRequest;
+import io.argosy.proto.v1.SeekGroupResponse;
+import io.argosy.proto.v1.SoughtQueue;
+import io.argosy.wire.name.ResourceNames;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Handles the admin request that resets a consumer group's offsets or skips messages. */
+record OffsetResetCommands(AdminDependencies parts) {
+
+    private static final Logger log = LoggerFactory.getLogger(OffsetResetCommands.class);
+
+    void seek(SeekGroupRequest request, AdminCall<SeekGroupResponse> call) {
+        // The group may have just started consuming, so wait for its pending writes.
+        parts.consuming().whenApplied(() -> seekSettled(request, call));
+    }
+
+    private void seekSettled(SeekGroupRequest request, AdminCall<SeekGroupResponse> call) {
+        Optional<TopicView> topic = parts.topics().topic(request.getTopic());
+        Optional<AdminStatus> problem = problem(request, topic);
+        if (problem.isPresent() || topic.isEmpty()) {
+            problem.ifPresent(call::end);
+            return;
+        }
+        SeekGroupResponse.Builder response = SeekGroupResponse.newBuilder()
+                .setStatus(AdminResponses.OK)
+                .setConsumersUnknown(parts.leading().offsetConsumers().areUnknown(request.getGroup(), topic.get()));
+        Map<Integer, Long> offsets = new HashMap<>();
+        Map<Integer, QueueView> progress = progress(request.getGroup(), topic.get());
+        for (int queueId = 0; queueId < topic.get().queueCount(); queueId++) {
+            if (!request.hasQueueId() || request.getQueueId() == queueId) {
+                SoughtQueue sought = sought(request, topic.get(), queueId, Optional.ofNullable(progress.get(queueId)));
+                response.addQueues(sought);
+                if (!request.getAheadOnly() || sought.getToOffset() > sought.getFromOffset()) {
+                    offsets.put(queueId, sought.getToOffset());
+                }
+            }
+        }
+        if (request.getDryRun() || offsets.isEmpty()) {
+            call.respond(response.build());
+            return;
+        }
+        log.info("consumer group offsets reset group={} topic={} offsets={}", request.getGroup(), topic, offsets);
+        ResetMode move = request.getAheadOnly() ? ResetMode.SKIP : ResetMode.SEEK;
+        parts.leading().seek(request.getGroup(), topic.get().topicId(), move, offsets, outcome -> {
+            if (outcome.isDone()) {
+                call.respond(response.build());
+            } else {
+                call.end(AdminResponses.ofGroupChange(outcome, "argosy group describe"));
+            }
+        });
+    }
+
+    private Optional<AdminStatus> problem(SeekGroupRequest request, Optional<TopicView> topic) {
+        Optional<String> name = ResourceNames.groupProblem(request.getGroup());
+        if (name.isPresent()) {
+            return Optional.of(AdminResponses.invalid(name.get()));
+        }
+        // A dry run is allowed while consumers are running, so that the operator can plan the reset.
+        Optional<String> ignored = topic.filter(any -> !request.getDryRun())
+                .flatMap(found -> parts.leading().offsetConsumers().seekProblem(request.getGroup(), found));
+        if (ignored.isPresent()) {
+            return Optional.of(AdminResponses.failedPrecondition(ignored.get()));
+        }
+        if (parts.state().progress().group(request.getGroup()).isEmpty()) {
+            return Optional.of(AdminResponses.notFound("there is no consumer group " + request.getGroup()
+                    + "; list the consumer groups with 'argosy group list', or create it with 'argosy group create'"));
+        }
+        if (topic.isEmpty()) {
+            return Optional.of(TopicCommands.noSuchTopic(request.getTopic()));
+        }
+        int queues = topic.get().queueCount();
+        return request.hasQueueId() && (request.getQueueId() < 0 || request.getQueueId() >= queues)
+                ? Optional.of(AdminResponses.invalid(
+                        "there is no such queue: topic " + request.getTopic() + " has queues 0 to " + (queues - 1)))
+                : Optional.empty();
+    }
+
+    private Map<Integer, QueueView> progress(String group, TopicView topic) {
+        Map<Integer, QueueView> queues = new HashMap<>();
+        parts.state().progress().group(group).map(GroupView::queues).orElse(List.of()).stream()
+                .filter(queue -> queue.topicId() == topic.topicId())
+                .forEach(queue -> queues.put(queue.queueId(), queue));
+        return queues;
+    }
+
+    private SoughtQueue sought(SeekGroupRequest request, TopicView topic, int queueId, Optional<QueueView> progress) {
+        long min = parts.state().queues().minOffset(topic.topicId(), queueId);
+        long max = parts.state().queues().maxOffset(topic.topicId(), queueId);
+        long from = Math.max(min, progress.map(QueueView::base).orElse(min));
+        long wanted = switch (request.getToCase()) {
+            case TIME_MILLIS -> parts.state().queues().offsetAt(topic.topicId(), queueId, request.getTimeMillis());
+            case OFFSET -> request.getOffset();
+            case EARLIEST, TO_NOT_SET -> request.getEarliest() ? min : max;
+        };
+        long to = Math.max(min, Math.min(max, wanted));
+        if (request.getAheadOnly()) {
+            to = Math.max(from, to);
+        }
+        // A group that never read the topic and starts at the latest offset has no unread messages.
+        boolean atEnd = progress.isEmpty()
+                && parts.state().progress().settings(request.getGroup()).startsAtTheEnd();
+        long unread = atEnd ? 0 : progress.map(QueueView::lag).orElse(max - min);
+        return SoughtQueue.newBuilder()
+                .setQueueId(queueId)
+                .setFromOffset(from)
+                .setToOffset(to)
+                .setAgain(Math.max(0, max - to - unread))
+                .setSkipped(to > from ? Math.max(0, unread - (max - to)) : 0)
+                .build();
+    }
+}

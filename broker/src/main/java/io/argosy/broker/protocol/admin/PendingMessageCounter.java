@@ -1,0 +1,122 @@
+package io.argosy.broker.protocol.admin;
+
+import io.argosy.broker.state.pending.PendingMessage.State;
+import io.argosy.broker.state.pending.PendingMessageTable;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.IntConsumer;
+import java.util.function.Predicate;
+
+/**
+ * Counts delayed messages and open transactions. The time index also keeps recalled messages and ended transactions for
+ * a while, so each index row must be looked up.
+ *
+ * @param looksMax the maximum number of lookups per request
+ */
+record PendingMessageCounter(PendingMessageTable waiting, int looksMax) {
+
+    /** Stepping over an index row costs much less than looking up its message. */
+    private static final int ROWS_PER_LOOKUP = 20;
+
+    /**
+     * The delayed messages and open transactions of one topic, which are lost if the topic is deleted.
+     *
+     * @param more whether the lookup limit was reached, so that both counts are lower bounds
+     */
+    record TopicCounts(long messages, long transactions, boolean more) {}
+
+    TopicCounts ofTopic(int topicId) {
+        if (waiting.totals().messages() == 0) {
+            return new TopicCounts(0, 0, false);
+        }
+        LongAdder messages = new LongAdder();
+        LongAdder transactions = new LongAdder();
+        int[] looks = {0};
+        Predicate<PendingMessageTable.DueTicket> look = due -> {
+            if (looks[0] == looksMax) {
+                return false;
+            }
+            looks[0]++;
+            waiting.find(due.ticket())
+                    .filter(message -> message.topicId() == topicId && message.isPending())
+                    .ifPresent(message -> (message.state() == State.HALF ? transactions : messages).increment());
+            return true;
+        };
+        waiting.scanHalves(0, Long.MAX_VALUE, look);
+        waiting.scan(0, Long.MAX_VALUE, look);
+        return new TopicCounts(messages.sum(), transactions.sum(), looks[0] == looksMax);
+    }
+
+    /**
+     * The total number of delayed messages, regardless of their due time.
+     *
+     * @param upperBound whether the number includes half messages, because there were too many to subtract
+     */
+    record DelayedCount(long messages, boolean upperBound) {}
+
+    DelayedCount delayed() {
+        long[] halves = {0};
+        waiting.scanHalves(0, Long.MAX_VALUE, half -> ++halves[0] <= rowsMax());
+        long subtracted = Math.min(halves[0], rowsMax());
+        return new DelayedCount(Math.max(0, waiting.totals().messages() - subtracted), halves[0] > rowsMax());
+    }
+
+    /** The accuracy of the counts from {@link #perSpan}. */
+    enum Accuracy {
+        EXACT,
+        /** Not every message was looked up, so the later counts include recalled messages. */
+        INCLUDES_RECALLED,
+        /** As {@link #INCLUDES_RECALLED}, and the scan ended early, so the last counts are lower bounds. */
+        TRUNCATED
+    }
+
+    /**
+     * Passes the time bucket index of each message that is due within the buckets to {@code message}. Overdue messages
+     * belong to the first bucket.
+     */
+    Accuracy perSpan(long fromMillis, long spanMillis, int spans, IntConsumer message) {
+        long[] rows = {0};
+        waiting.scan(0, fromMillis + spanMillis * spans, due -> {
+            if (++rows[0] > rowsMax()) {
+                return false;
+            }
+            boolean waits = rows[0] > looksMax
+                    || waiting.find(due.ticket())
+                            .filter(found -> found.state() == State.WAITS)
+                            .isPresent();
+            if (waits) {
+                message.accept((int) Math.max(0, (due.millis() - fromMillis) / spanMillis));
+            }
+            return true;
+        });
+        if (rows[0] > rowsMax()) {
+            return Accuracy.TRUNCATED;
+        }
+        return rows[0] > looksMax ? Accuracy.INCLUDES_RECALLED : Accuracy.EXACT;
+    }
+
+    /** Returns a note on which counts are inexact, or an empty string if all are exact. */
+    String caveats(Accuracy accuracy, DelayedCount delayed) {
+        List<String> caveats = new ArrayList<>();
+        if (accuracy != Accuracy.EXACT) {
+            caveats.add("more than " + looksMax
+                    + " messages are due in this time range, so the counts for later times include recalled messages");
+        }
+        if (accuracy == Accuracy.TRUNCATED) {
+            caveats.add("only the first " + rowsMax()
+                    + " messages were counted, so the counts for the times furthest in the future may be too low");
+        }
+        if (delayed.upperBound()) {
+            caveats.add("more than " + rowsMax()
+                    + " transactions are open, so the total of delayed messages also includes some transactional"
+                    + " messages");
+        }
+        return String.join("; ", caveats);
+    }
+
+    /** Returns the maximum number of index rows that one scan visits. */
+    private long rowsMax() {
+        return (long) ROWS_PER_LOOKUP * looksMax;
+    }
+}

@@ -1,0 +1,37 @@
+package io.argosy.broker.protocol.admin;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.argosy.broker.state.pending.PendingMessage;
+import io.argosy.broker.state.pending.PendingMessageReader;
+import io.argosy.proto.v2.Message;
+import io.argosy.proto.v2.SystemProperties;
+import java.nio.ByteBuffer;
+import java.util.List;
+
+/**
+ * The ID and keys of a delayed or half message, read from its stored bytes for a listing.
+ *
+ * @param id the message ID, or empty if the bytes are unreadable; the message is still listed so that an operator can
+ *     resolve it
+ * @param problem the reason why the bytes are unreadable, or empty
+ */
+record PendingMessageSummary(String id, List<String> keys, String problem) {
+
+    /** Reads the message. May block on disk I/O. */
+    static PendingMessageSummary of(PendingMessage message, PendingMessageReader bodies) {
+        try {
+            // A message that was just resolved has no bytes, which parse as a message without ID and keys.
+            SystemProperties system = Message.parseFrom(
+                            bodies.withBytes(message).map(PendingMessage::bytes).orElse(ByteBuffer.allocate(0)))
+                    .getSystemProperties();
+            return new PendingMessageSummary(system.getMessageId(), system.getKeysList(), "");
+        } catch (InvalidProtocolBufferException | PendingMessageReader.UnreadableException e) {
+            return new PendingMessageSummary("", List.of(), "cannot be read: " + e.getMessage());
+        }
+    }
+
+    /** Returns the message ID, or the reason why it is unknown. */
+    String label() {
+        return problem.isEmpty() ? id : problem;
+    }
+}

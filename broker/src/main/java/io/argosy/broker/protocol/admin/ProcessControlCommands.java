@@ -1,0 +1,63 @@
+package io.argosy.broker.protocol.admin;
+
+import io.argosy.proto.v1.DrainRequest;
+import io.argosy.proto.v1.DrainResponse;
+import io.argosy.proto.v1.ReloadRequest;
+import io.argosy.proto.v1.ReloadResponse;
+import io.argosy.proto.v1.SetLogLevelRequest;
+import io.argosy.proto.v1.SetLogLevelResponse;
+import java.time.Duration;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Handles the admin requests that affect only this process: drain, set log level and reload. Their effects are not
+ * persisted.
+ */
+final class ProcessControlCommands {
+
+    private static final Logger log = LoggerFactory.getLogger(ProcessControlCommands.class);
+
+    /** The duration of a drain. It expires so that a replica that nobody undrains can become leader again. */
+    private static final Duration DRAIN = Duration.ofHours(1);
+
+    private final AdminDependencies.ProcessControls controls;
+
+    /** Empty if the broker is embedded in a program that does not use Logback. */
+    private final Optional<LogLevelOverrides> levels;
+
+    ProcessControlCommands(AdminDependencies.ProcessControls controls) {
+        this.controls = controls;
+        this.levels = LoggerFactory.getILoggerFactory().getClass().getName().contains(".logback.")
+                ? Optional.of(new LogLevelOverrides(controls.timers()))
+                : Optional.empty();
+    }
+
+    void drain(DrainRequest request, AdminCall<DrainResponse> call) {
+        Duration time = request.getUndo() ? Duration.ZERO : DRAIN;
+        log.info(
+                "an operator requested that {} forSeconds={}",
+                request.getUndo() ? "this replica may lead again" : "another replica should lead",
+                time.toSeconds());
+        controls.drain().accept(time);
+        call.end(AdminResponses.OK);
+    }
+
+    void setLogLevel(SetLogLevelRequest request, AdminCall<SetLogLevelResponse> call) {
+        if (levels.isEmpty()) {
+            call.end(AdminResponses.failedPrecondition(
+                    "cannot change the log level, because this broker is embedded in another program, which"
+                            + " controls logging"));
+            return;
+        }
+        call.end(levels.get()
+                .set(request.getLevel(), request.getPart(), Duration.ofMillis(request.getForMillis()))
+                .map(why -> AdminResponses.invalid(why))
+                .orElse(AdminResponses.OK));
+    }
+
+    void reload(ReloadRequest request, AdminCall<ReloadResponse> call) {
+        call.respond(controls.reload().apply(request));
+    }
+}

@@ -1,0 +1,150 @@
+package io.argosy.broker.protocol.admin;
+
+import io.argosy.proto.v1.AddLearner;
+import io.argosy.proto.v1.AdminCode;
+import io.argosy.proto.v1.AdminStatus;
+import io.argosy.proto.v1.ChangeMembershipRequest;
+import io.argosy.proto.v1.ChangeMembershipResponse;
+import io.argosy.proto.v1.FlushMode;
+import io.argosy.proto.v1.TransferLeadershipRequest;
+import io.argosy.proto.v1.TransferLeadershipResponse;
+import io.argosy.raft.RaftAdminResult;
+import io.argosy.raft.RaftConfig;
+import io.argosy.raft.RaftMember;
+import io.argosy.raft.RaftNode.AdminOperations;
+import io.argosy.raft.ReplicaId;
+import io.argosy.server.config.HostPort;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Handles the admin requests that change the Raft membership or transfer leadership. The leader executes them. */
+record RaftMembershipCommands(AdminDependencies parts, FeatureLevelCommands features) {
+
+    private static final Logger log = LoggerFactory.getLogger(RaftMembershipCommands.class);
+
+    void changeMembership(ChangeMembershipRequest request, AdminCall<ChangeMembershipResponse> call) {
+        log.info("membership change requested group={} request={}", parts.groupName(), request);
+        BiConsumer<AdminStatus, String> decided = (status, reason) -> call.respond(ChangeMembershipResponse.newBuilder()
+                .setStatus(status)
+                .setReason(reason)
+                .setLeaderId(isOfLeader(status, reason) ? selfId() : 0)
+                .build());
+        CompletableFuture<RaftAdminResult> asked;
+        try {
+            asked = begin(request, parts.node().operations());
+        } catch (IllegalArgumentException e) {
+            call.end(AdminResponses.invalid(String.valueOf(e.getMessage())));
+            return;
+        }
+        decide(asked, call, decided);
+    }
+
+    /**
+     * Returns whether this replica decided as the leader: only a leader succeeds or gives a reason. A forwarded
+     * response already carries the leader's ID.
+     */
+    private static boolean isOfLeader(AdminStatus status, String reason) {
+        return status.getCode() == AdminCode.ADMIN_CODE_OK || !reason.isEmpty();
+    }
+
+    private int selfId() {
+        return parts.node().status().self().value();
+    }
+
+    private CompletableFuture<RaftAdminResult> begin(ChangeMembershipRequest request, AdminOperations operations) {
+        return switch (request.getChangeCase()) {
+            case ADD_LEARNER -> {
+                AddLearner add = request.getAddLearner();
+                HostPort peer = HostPort.parse(add.getPeerAddress());
+                ReplicaId id = new ReplicaId(add.getReplicaId());
+                String services =
+                        services(HostPort.parse(add.getClientAddress()), HostPort.parse(add.getAdminAddress()));
+                yield features.admit(
+                        add,
+                        parts.node().status().leading(),
+                        () -> operations.addLearner(id, peer.toString(), services));
+            }
+            case PROMOTE_ID -> operations.promote(new ReplicaId(request.getPromoteId()));
+            case JUDGE_REMOVAL_ID -> operations.checkRemoval(new ReplicaId(request.getJudgeRemovalId()));
+            case REMOVE_ID -> operations.remove(new ReplicaId(request.getRemoveId()));
+            case PRIORITISE ->
+                operations.setPriority(
+                        new ReplicaId(request.getPrioritise().getReplicaId()),
+                        checkedPriority(request.getPrioritise().getPriority()));
+            case FLUSH -> operations.changeFlush(flush(request.getFlush()));
+            case CHANGE_NOT_SET ->
+                throw new IllegalArgumentException(
+                        "the request specifies no change: specify a replica, priority or flush mode to change");
+        };
+    }
+
+    /**
+     * Encodes the addresses for the membership entry, which is the replica directory's only source for a new replica's
+     * addresses.
+     */
+    private static String services(HostPort client, HostPort admin) {
+        return AdminDependencies.SERVICE_CLIENT + client + "," + AdminDependencies.SERVICE_ADMIN + admin;
+    }
+
+    private static RaftConfig.FlushMode flush(FlushMode mode) {
+        return switch (mode) {
+            case FLUSH_MODE_FSYNC -> RaftConfig.FlushMode.FSYNC;
+            case FLUSH_MODE_ASYNC -> RaftConfig.FlushMode.ASYNC;
+            case FLUSH_MODE_UNSPECIFIED, UNRECOGNIZED ->
+                throw new IllegalArgumentException("flush must be fsync or async");
+        };
+    }
+
+    private static int checkedPriority(int priority) {
+        if (priority < 0 || priority > RaftMember.PRIORITY_MAX) {
+            throw new IllegalArgumentException("invalid priority " + Integer.toUnsignedString(priority)
+                    + ": use a number from 0 to " + RaftMember.PRIORITY_MAX);
+        }
+        return priority;
+    }
+
+    void transferLeadership(TransferLeadershipRequest request, AdminCall<TransferLeadershipResponse> call) {
+        log.info("leadership transfer requested group={} to={}", parts.groupName(), request.getToId());
+        BiConsumer<AdminStatus, String> decided =
+                (status, reason) -> call.respond(TransferLeadershipResponse.newBuilder()
+                        .setStatus(status)
+                        .setReason(reason)
+                        .build());
+        Optional<ReplicaId> to;
+        try {
+            to = request.getToId() == 0 ? Optional.empty() : Optional.of(new ReplicaId(request.getToId()));
+        } catch (IllegalArgumentException e) {
+            call.end(AdminResponses.invalid(String.valueOf(e.getMessage())));
+            return;
+        }
+        decide(parts.node().operations().transferLeadership(to), call, decided);
+    }
+
+    private static void decide(
+            CompletableFuture<RaftAdminResult> asked, AdminCall<?> call, BiConsumer<AdminStatus, String> decided) {
+        var unused = asked.whenComplete((result, failure) -> {
+            if (failure != null) {
+                log.error("an operator's request failed", failure);
+                call.end(AdminResponses.status(
+                        AdminCode.ADMIN_CODE_INTERNAL,
+                        AdminResponses.cause(failure).toString()));
+            } else if (result instanceof RaftAdminResult.Done) {
+                decided.accept(AdminResponses.OK, "");
+            } else if (result instanceof RaftAdminResult.Rejected refused) {
+                decided.accept(
+                        AdminResponses.failedPrecondition(refused.why().text()),
+                        refused.why().reason().name());
+            } else if (result instanceof RaftAdminResult.NotLeader notLeader) {
+                call.forward(notLeader.leader());
+            } else {
+                call.end(AdminResponses.status(
+                        AdminCode.ADMIN_CODE_UNKNOWN_OUTCOME,
+                        "the leader changed while the request was in flight: check 'argosy raft status' before"
+                                + " trying again"));
+            }
+        });
+    }
+}

@@ -1,0 +1,32 @@
+package io.argosy.broker.protocol.admin;
+
+import com.google.protobuf.ByteString;
+import io.argosy.broker.state.settings.SettingsSyncView;
+import io.argosy.proto.v1.ListChangedSettingsRequest;
+import io.argosy.proto.v1.ListChangedSettingsResponse;
+import java.security.SecureRandom;
+
+/** Serves the settings of topics and consumer groups to other broker groups, which copy the newer ones. */
+final class SettingsSyncHandler {
+    private final AdminDependencies parts;
+    /** A random offset added to revisions, so that revisions from different processes do not collide. */
+    private final long process = new SecureRandom().nextLong();
+
+    SettingsSyncHandler(AdminDependencies parts) {
+        this.parts = parts;
+    }
+
+    void list(ListChangedSettingsRequest request, AdminCall<ListChangedSettingsResponse> call) {
+        SettingsSyncView settings =
+                new SettingsSyncView(parts.topics(), parts.state().progress());
+        ListChangedSettingsResponse.Builder response = ListChangedSettingsResponse.newBuilder()
+                .setStatus(AdminResponses.OK)
+                .setRevision(process + settings.revision());
+        if (request.getKnownRevision() != response.getRevision()) {
+            SettingsSyncView.Page page = settings.page(request.getAfter());
+            page.copies().forEach(copy -> response.addCopies(ByteString.copyFrom(copy.encode())));
+            response.setNext(page.next());
+        }
+        call.respond(response.build());
+    }
+}

@@ -1,0 +1,121 @@
+package io.argosy.broker.protocol.admin;
+
+import io.argosy.broker.leader.leases.FailureBackoff;
+import io.argosy.broker.leader.session.GroupSubscriptions;
+import io.argosy.broker.state.group.ConsumerGroupViews.GroupView;
+import io.argosy.broker.state.group.ConsumerGroupViews.QueueView;
+import io.argosy.broker.state.group.TopicProgress;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.proto.v1.GroupFigures;
+import io.argosy.proto.v1.GroupTopicFigures;
+import io.argosy.proto.v1.RefusedFilter;
+import io.argosy.proto.v1.TopicFigures;
+import io.argosy.wire.name.ResourceNames;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/** Computes the message counts of topics and the lag of consumer groups from this replica's applied parts.state(). */
+record TopicAndGroupStatistics(AdminDependencies parts) {
+
+    TopicFigures ofTopic(TopicView topic) {
+        long messages = 0;
+        long written = 0;
+        for (int queueId = 0; queueId < topic.queueCount(); queueId++) {
+            // Read the start offset first, because it can advance up to the end offset concurrently.
+            long first = parts.state().queues().minOffset(topic.topicId(), queueId);
+            long end = parts.state().queues().maxOffset(topic.topicId(), queueId);
+            messages += Math.max(0, end - first); // The topic may be deleted concurrently.
+            written += end;
+        }
+        return TopicFigures.newBuilder()
+                .setName(topic.name())
+                .setMessages(messages)
+                .setWritten(written)
+                .build();
+    }
+
+    /** Returns the statistics of the consumer groups, in the order of {@code names}. */
+    List<GroupFigures> ofGroups(List<String> names, Map<String, GroupSubscriptions> readings) {
+        Map<String, Integer> clients = parts.leading().clients().countByGroup();
+        return names.stream()
+                .map(name -> ofGroup(name, clients.getOrDefault(name, 0), Optional.ofNullable(readings.get(name))))
+                .toList();
+    }
+
+    private GroupFigures ofGroup(String name, int clients, Optional<GroupSubscriptions> reading) {
+        GroupFigures.Builder figures =
+                GroupFigures.newBuilder().setName(name).setClients(clients).setDeadLetters(deadLetters(name));
+        List<QueueView> queues =
+                parts.state().progress().group(name).map(GroupView::queues).orElse(List.of());
+        long lag = 0;
+        long inFlight = 0;
+        long done = 0;
+        long deletedUnread = 0;
+        OptionalLong oldestMillis = OptionalLong.empty();
+        for (TopicProgress progress : TopicProgress.of(queues, parts.state().queues()::millisAt)) {
+            lag += progress.lag();
+            inFlight += progress.inFlight();
+            done += progress.done();
+            deletedUnread += progress.deletedUnread();
+            oldestMillis = TopicProgress.earlier(oldestMillis, progress.oldestMillis());
+            parts.topics()
+                    .topic(progress.topicId())
+                    .ifPresent(topic ->
+                            figures.addTopics(topic.name()).addByTopic(inTopic(name, topic, progress, reading)));
+        }
+        if (reading.filter(GroupSubscriptions::hasInvalidFilter).isPresent()) {
+            figures.addAllRefusedFilters(refusedFilters(name));
+        }
+        return figures.setLag(lag)
+                .addAllConflicts(parts.leading().remotingGroups().conflicts(name))
+                .setInFlight(inFlight)
+                .setDone(done)
+                .setDeletedUnread(deletedUnread)
+                .setOldestUnreadMillis(oldestMillis.orElse(0))
+                .build();
+    }
+
+    private GroupTopicFigures inTopic(
+            String group, TopicView topic, TopicProgress progress, Optional<GroupSubscriptions> reading) {
+        Optional<FailureBackoff.BackoffStatus> waiting =
+                parts.consuming().backoff(group, topic.topicId()).filter(any -> progress.lag() > 0);
+        return GroupTopicFigures.newBuilder()
+                .setTopic(topic.name())
+                .setLag(progress.lag())
+                .setOldestUnreadMillis(progress.oldestMillis().orElse(0))
+                .setInFlight(progress.inFlight())
+                .setSubscribed(
+                        reading.filter(read -> read.mayRead(topic.name())).isPresent())
+                .setAllFailSinceMillis(
+                        waiting.map(FailureBackoff.BackoffStatus::sinceMillis).orElse(0L))
+                .setAllFailRefused(
+                        waiting.filter(FailureBackoff.BackoffStatus::refused).isPresent())
+                .setDone(progress.done())
+                .setDeletedUnread(progress.deletedUnread())
+                .setFailing(parts.state().progress().countFailing(group, topic.topicId()))
+                .setAbsentFilters(
+                        progress.lag() > progress.inFlight() ? parts.consuming().countAbsentFilters(group, topic) : 0)
+                .build();
+    }
+
+    List<RefusedFilter> refusedFilters(String group) {
+        return parts.leading().clients().invalidFilters(group).stream()
+                .map(filter -> RefusedFilter.newBuilder()
+                        .setClientId(filter.clientId())
+                        .setTopic(filter.topic())
+                        .setExpression(filter.expression())
+                        .setSql(filter.sql())
+                        .setReason(filter.reason())
+                        .build())
+                .toList();
+    }
+
+    private long deadLetters(String group) {
+        return parts.topics()
+                .topic(ResourceNames.DEAD_LETTER_PREFIX + group)
+                .map(letters -> ofTopic(letters).getMessages())
+                .orElse(0L);
+    }
+}

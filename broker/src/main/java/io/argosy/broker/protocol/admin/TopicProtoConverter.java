@@ -1,0 +1,85 @@
+package io.argosy.broker.protocol.admin;
+
+import io.argosy.broker.state.command.ExtendTopicToGroup.Subscriber;
+import io.argosy.broker.state.command.FullLogPolicy;
+import io.argosy.broker.state.command.RetainedFilter;
+import io.argosy.broker.state.command.TopicPermission;
+import io.argosy.broker.state.command.TopicType;
+import io.argosy.proto.v1.TopicReader;
+import java.util.Optional;
+
+/** Converts topic settings to and from their admin protocol types. An unspecified protocol value converts to empty. */
+final class TopicProtoConverter {
+
+    private TopicProtoConverter() {}
+
+    static Subscriber reader(TopicReader asked) {
+        return new Subscriber(
+                asked.getGroup(),
+                asked.getPulls(),
+                asked.getFiltersList().stream()
+                        .map(filter ->
+                                new RetainedFilter(filter.getSql(), filter.getExpression(), filter.getUsedMillis()))
+                        .toList());
+    }
+
+    static TopicReader toProto(Subscriber reader) {
+        TopicReader.Builder told =
+                TopicReader.newBuilder().setGroup(reader.group()).setPulls(reader.pulls());
+        reader.filters()
+                .forEach(filter -> told.addFilters(TopicReader.Filter.newBuilder()
+                        .setExpression(filter.expression())
+                        .setSql(filter.sql())
+                        .setUsedMillis(filter.usedMillis())));
+        return told.build();
+    }
+
+    static Optional<TopicType> type(io.argosy.proto.v1.TopicType asked) {
+        return switch (asked) {
+            case TOPIC_TYPE_NORMAL -> Optional.of(TopicType.NORMAL);
+            case TOPIC_TYPE_FIFO -> Optional.of(TopicType.FIFO);
+            case TOPIC_TYPE_UNSPECIFIED, UNRECOGNIZED -> Optional.empty();
+        };
+    }
+
+    static io.argosy.proto.v1.TopicType toProto(TopicType type) {
+        return switch (type) {
+            case NORMAL -> io.argosy.proto.v1.TopicType.TOPIC_TYPE_NORMAL;
+            case FIFO -> io.argosy.proto.v1.TopicType.TOPIC_TYPE_FIFO;
+        };
+    }
+
+    static Optional<FullLogPolicy> whenFull(io.argosy.proto.v1.WhenFull asked) {
+        return switch (asked) {
+            case WHEN_FULL_DELETE_OLDEST -> Optional.of(FullLogPolicy.DELETE_OLDEST);
+            case WHEN_FULL_REFUSE -> Optional.of(FullLogPolicy.REFUSE);
+            case WHEN_FULL_UNSPECIFIED, UNRECOGNIZED -> Optional.empty();
+        };
+    }
+
+    static io.argosy.proto.v1.WhenFull toProto(FullLogPolicy whenFull) {
+        return switch (whenFull) {
+            case DELETE_OLDEST -> io.argosy.proto.v1.WhenFull.WHEN_FULL_DELETE_OLDEST;
+            case REFUSE -> io.argosy.proto.v1.WhenFull.WHEN_FULL_REFUSE;
+        };
+    }
+
+    static Optional<TopicPermission> permission(io.argosy.proto.v1.TopicPermission asked) {
+        return switch (asked) {
+            case TOPIC_PERMISSION_READ_WRITE -> Optional.of(TopicPermission.READ_WRITE);
+            case TOPIC_PERMISSION_READ -> Optional.of(TopicPermission.READ);
+            case TOPIC_PERMISSION_WRITE -> Optional.of(TopicPermission.WRITE);
+            case TOPIC_PERMISSION_NONE -> Optional.of(TopicPermission.NONE);
+            case TOPIC_PERMISSION_UNSPECIFIED, UNRECOGNIZED -> Optional.empty();
+        };
+    }
+
+    static io.argosy.proto.v1.TopicPermission toProto(TopicPermission permission) {
+        return switch (permission) {
+            case READ_WRITE -> io.argosy.proto.v1.TopicPermission.TOPIC_PERMISSION_READ_WRITE;
+            case READ -> io.argosy.proto.v1.TopicPermission.TOPIC_PERMISSION_READ;
+            case WRITE -> io.argosy.proto.v1.TopicPermission.TOPIC_PERMISSION_WRITE;
+            case NONE -> io.argosy.proto.v1.TopicPermission.TOPIC_PERMISSION_NONE;
+        };
+    }
+}

@@ -1,0 +1,270 @@
+package io.argosy.broker.protocol.admin;
+
+import io.argosy.broker.leader.core.CommandProposer.Outcome;
+import io.argosy.broker.state.command.ExtendTopicToGroup.Subscriber;
+import io.argosy.broker.state.command.ResolveDeletion;
+import io.argosy.broker.state.command.UndoWindow;
+import io.argosy.broker.state.group.ConsumerGroupViews.GroupView;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.proto.v1.AdminCode;
+import io.argosy.proto.v1.AdminStatus;
+import io.argosy.proto.v1.DeleteTopicResponse;
+import io.argosy.proto.v1.DeletedInfo;
+import io.argosy.proto.v1.ListDeletedRequest;
+import io.argosy.proto.v1.ListDeletedResponse;
+import io.argosy.proto.v1.PurgeTopicRequest;
+import io.argosy.proto.v1.UndeleteRequest;
+import io.argosy.proto.v1.UndeleteResponse;
+import io.argosy.wire.name.ResourceNames;
+import java.time.InstantSource;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.stream.Stream;
+
+/**
+ * Handles the admin requests that list, restore and purge soft-deleted topics and consumer groups. Permissions apply to
+ * names but log entries use IDs, so a request is rejected unless its ID and name match. All requests run on the leader,
+ * which has the latest state.
+ */
+record UndeleteCommands(AdminDependencies parts, InstantSource clock) {
+
+    private static final String TOPIC = "topic";
+    private static final String GROUP = "group";
+    private static final int CONSUMERS_SHOWN = 10;
+
+    /** Returns the name that the topic or group will have once it is restored. */
+    static String newName(UndeleteRequest request) {
+        return request.getNewName().isEmpty() ? request.getName() : request.getNewName();
+    }
+
+    void list(ListDeletedRequest request, AdminCall<ListDeletedResponse> call) {
+        AdminCaller operator = AdminCaller.current();
+        int size = AdminResponses.pageSize(request.getLimit());
+        List<DeletedInfo> found = (request.getGroups() ? groups(request, operator) : topics(request, operator))
+                .limit(size + 1L)
+                .toList();
+        call.respond(ListDeletedResponse.newBuilder()
+                .setStatus(AdminResponses.OK)
+                .addAllDeleted(found.subList(0, Math.min(size, found.size())))
+                .setMore(found.size() > size)
+                .build());
+    }
+
+    private static boolean matches(ListDeletedRequest request, int id, String name) {
+        return id > request.getAfterId()
+                && (request.getName().isEmpty() || request.getName().equals(name));
+    }
+
+    private Stream<DeletedInfo> topics(ListDeletedRequest request, AdminCaller operator) {
+        return parts.topics()
+                .deleted()
+                .filter(topic -> matches(request, topic.topicId(), topic.name()) && operator.seesTopic(topic.name()))
+                .sorted(Comparator.comparingInt(TopicView::topicId))
+                .map(topic -> DeletedInfo.newBuilder()
+                        .setName(topic.name())
+                        .setId(topic.topicId())
+                        .setUntilMillis(topic.deletedUntilMillis())
+                        .setMessages(new TopicAndGroupStatistics(parts)
+                                .ofTopic(topic)
+                                .getMessages())
+                        .addAllProgress(parts.state().progress().readers(topic.topicId()).stream()
+                                .map(Subscriber::group)
+                                .filter(operator::seesGroup)
+                                .toList())
+                        .build());
+    }
+
+    private Stream<DeletedInfo> groups(ListDeletedRequest request, AdminCaller operator) {
+        return parts.state().progress().deleted().stream()
+                .filter(group -> matches(request, group.groupId(), group.name()) && operator.seesGroup(group.name()))
+                .map(group -> DeletedInfo.newBuilder()
+                        .setName(group.name())
+                        .setId(group.groupId())
+                        .setUntilMillis(group.untilMillis())
+                        .addAllProgress(group.topicIds().stream()
+                                .flatMap(id -> parts.topics().topic(id).stream())
+                                .map(TopicView::name)
+                                .filter(operator::seesTopic)
+                                .toList())
+                        .build());
+    }
+
+    private Optional<TopicView> deletedTopic(int id, String name) {
+        return parts.topics()
+                .stored(id)
+                .filter(topic -> topic.isDeleted() && topic.name().equals(name));
+    }
+
+    void undeleteTopic(UndeleteRequest request, AdminCall<UndeleteResponse> call) {
+        String name = newName(request);
+        if (call.isInvalid(ResourceNames.topicProblem(name))) {
+            return;
+        }
+        Optional<TopicView> deleted = deletedTopic(request.getId(), request.getName());
+        if (deleted.isEmpty()) {
+            AdminStatus status =
+                    okIfRestored(TOPIC, request, parts.topics().topic(name).map(TopicView::topicId));
+            call.respond(
+                    status.equals(AdminResponses.OK)
+                            ? withTransactions(request.getId())
+                                    .setStatus(status)
+                                    .build()
+                            : UndeleteResponse.newBuilder().setStatus(status).build());
+            return;
+        }
+        SortedMap<String, SortedSet<String>> pulling = withOtherOffsets(deleted.get(), request);
+        if (!pulling.isEmpty()) {
+            call.end(AdminResponses.failedPrecondition(
+                    "pull consumers or remoting consumers of topic " + name + " are connected: " + shown(pulling)
+                            + ". They would apply their current offsets to the restored topic and skip messages. Stop"
+                            + " these consumers first, and restart them after the restore. A killed consumer is"
+                            + " considered connected for 2 minutes. Alternatively, restore the deleted topic under"
+                            + " another name with --as"));
+        } else if (request.getDryRun()) {
+            call.end(AdminResponses.OK);
+        } else {
+            UndeleteResponse.Builder answer = withTransactions(request.getId());
+            long now = clock.millis();
+            call.change(
+                    ResolveDeletion.ofTopic(
+                            now,
+                            request.getId(),
+                            step(request),
+                            call.deletedUntil(false, now),
+                            call.changeTime(request.getChangedMillis(), now),
+                            name),
+                    UndoWindow.Result.class,
+                    result -> answer.setStatus(status(result, TOPIC, request)).build());
+        }
+    }
+
+    private UndeleteResponse.Builder withTransactions(int topicId) {
+        PendingMessageCounter.TopicCounts waiting =
+                new PendingMessageCounter(parts.state().pending(), DelayedMessageCommands.LOOKUPS_MAX).ofTopic(topicId);
+        return UndeleteResponse.newBuilder()
+                .setOpenTransactions(waiting.transactions())
+                .setMoreWaiting(waiting.more());
+    }
+
+    /**
+     * Returns the consumers, by group, that may hold offsets of a newer topic with the same name. These consumers read
+     * and commit by topic name: at offset 50 in the old topic and 212 in the newer one, they would skip offsets 50 to
+     * 211.
+     */
+    private SortedMap<String, SortedSet<String>> withOtherOffsets(TopicView old, UndeleteRequest request) {
+        String name = newName(request);
+        Optional<TopicView> now = parts.topics().topic(name);
+        List<TopicView> others = Stream.concat(
+                        now.stream(),
+                        parts.topics()
+                                .deleted()
+                                .filter(other -> other.name().equals(name)
+                                        && (!name.equals(old.name())
+                                                || other.deletedUntilMillis() > old.deletedUntilMillis())))
+                .toList();
+        if (others.isEmpty() || (now.isPresent() && !request.getReplace())) {
+            return Collections.emptySortedMap();
+        }
+        return parts.leading()
+                .clients()
+                .pulling(
+                        name,
+                        group -> Stream.concat(others.stream(), Stream.of(old))
+                                .anyMatch(topic -> parts.state().progress().hasProgress(group, topic.topicId())));
+    }
+
+    private static String shown(SortedMap<String, SortedSet<String>> consumers) {
+        AdminCaller operator = AdminCaller.current();
+        List<String> named = consumers.entrySet().stream()
+                .filter(group -> operator.seesGroup(group.getKey()))
+                .flatMap(group -> group.getValue().stream().map(id -> id + " of consumer group " + group.getKey()))
+                .limit(CONSUMERS_SHOWN)
+                .toList();
+        int others = consumers.values().stream().mapToInt(Collection::size).sum() - named.size();
+        return named.isEmpty()
+                ? others + " in consumer groups that this user may not describe"
+                : String.join(", ", named) + (others > 0 ? " and " + others + " more" : "");
+    }
+
+    void undeleteGroup(UndeleteRequest request, AdminCall<UndeleteResponse> call) {
+        String name = newName(request);
+        if (call.isInvalid(ResourceNames.groupProblem(name))) {
+            return;
+        }
+        if (parts.state().progress().deleted().stream()
+                .noneMatch(group ->
+                        group.groupId() == request.getId() && group.name().equals(request.getName()))) {
+            call.end(okIfRestored(
+                    GROUP, request, parts.state().progress().group(name).map(GroupView::groupId)));
+        } else if (!ConsumerGroupCommands.rejectIfConnected(parts, name, call)) {
+            if (request.getDryRun()) {
+                call.end(AdminResponses.OK);
+                return;
+            }
+            parts.consuming()
+                    .undeleteGroup(
+                            request.getId(),
+                            name,
+                            step(request),
+                            outcome -> call.end(
+                                    outcome instanceof Outcome.Done<?> done
+                                            ? status((UndoWindow.Result) done.result(), GROUP, request)
+                                            : AdminResponses.ofGroupChange(outcome, "argosy group list")));
+        }
+    }
+
+    void purgeTopic(PurgeTopicRequest request, AdminCall<DeleteTopicResponse> call) {
+        Optional<TopicView> topic = deletedTopic(request.getId(), request.getName());
+        if (topic.isEmpty()) {
+            call.end(missing(TOPIC, request.getName()));
+            return;
+        }
+        call.change(
+                ResolveDeletion.purgeTopic(
+                        clock.millis(), request.getId(), topic.get().deletedUntilMillis()),
+                UndoWindow.Result.class,
+                result -> DeleteTopicResponse.newBuilder()
+                        .setStatus(
+                                result == UndoWindow.Result.DONE
+                                        ? AdminResponses.OK
+                                        : missing(TOPIC, request.getName()))
+                        .build());
+    }
+
+    private static UndoWindow.Action step(UndeleteRequest request) {
+        return request.getReplace() ? UndoWindow.Action.REPLACE : UndoWindow.Action.BACK;
+    }
+
+    /**
+     * Returns OK if the resource is already restored, as after a retry whose first response was lost, and otherwise a
+     * not-found error.
+     *
+     * @param idOfName the ID of the resource that now has the target name
+     */
+    private static AdminStatus okIfRestored(String kind, UndeleteRequest request, Optional<Integer> idOfName) {
+        return idOfName.equals(Optional.of(request.getId())) ? AdminResponses.OK : missing(kind, request.getName());
+    }
+
+    private static AdminStatus status(UndoWindow.Result result, String kind, UndeleteRequest request) {
+        return switch (result) {
+            case DONE -> AdminResponses.OK;
+            case MISSING -> missing(kind, request.getName());
+            case NAME_TAKEN ->
+                AdminResponses.status(
+                        AdminCode.ADMIN_CODE_ALREADY_EXISTS,
+                        "the name is taken by another " + kind + " " + newName(request)
+                                + ". Use --replace to delete the one that has the name now (restorable for 24 hours), or use"
+                                + " --as NAME to restore under another name");
+        };
+    }
+
+    private static AdminStatus missing(String kind, String name) {
+        return AdminResponses.notFound("there is no such deleted " + kind + " " + name + "; run 'argosy " + kind
+                + " list --deleted' to see what can be restored");
+    }
+}

@@ -1,0 +1,430 @@
+package io.argosy.broker.protocol.registration;
+
+import com.google.protobuf.ByteString;
+import io.argosy.broker.leader.publish.RemoteTopicLocator;
+import io.argosy.proto.v1.AutoCreate;
+import io.argosy.proto.v1.DescribeRoutesRequest;
+import io.argosy.proto.v1.DescribeRoutesResponse;
+import io.argosy.proto.v1.GroupRetries;
+import io.argosy.proto.v1.GroupRoutes;
+import io.argosy.proto.v1.KnownTopics;
+import io.argosy.proto.v1.ReplicaAddress;
+import io.argosy.proto.v1.RoutedReplica;
+import io.argosy.proto.v1.RoutesGrpc;
+import io.argosy.proto.v1.TopicRoute;
+import io.argosy.proto.v2.MessageType;
+import io.argosy.server.config.HostPort;
+import io.argosy.wire.auth.PeerProver;
+import io.argosy.wire.grpc.DaemonThreads;
+import io.argosy.wire.grpc.UnaryResponseFuture;
+import io.argosy.wire.route.RouteEncoder;
+import io.argosy.wire.route.RouteSource.BrokerGroup;
+import io.argosy.wire.route.RouteSource.Replica;
+import io.argosy.wire.route.RouteSource.TopicQueues;
+import io.grpc.ManagedChannel;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Caches the routes of the other broker groups. It polls a name server periodically, and again before a topic is
+ * auto-created. While no name server responds, the last known routes stay in use. Any thread may read; only this
+ * class's own thread writes.
+ */
+public final class BrokerGroupRouteCache implements RemoteTopicLocator, AutoCloseable {
+
+    private static final Logger log = LoggerFactory.getLogger(BrokerGroupRouteCache.class);
+
+    /** The maximum response size, which equals the largest full state that a name server accepts. */
+    private static final int ANSWER_BYTES_MAX = 64 << 20;
+
+    /** The request timeout, which bounds how long a topic's first send waits for an unresponsive name server. */
+    private static final Duration TIMEOUT = Duration.ofSeconds(1);
+
+    /** The retry interval until the first response arrives. */
+    private static final long FIRST_AGAIN_MILLIS = 200;
+
+    private final String ownGroup;
+    private final int self;
+    private final List<HostPort> nameServers;
+    private final PeerProver prover;
+    private final Duration interval;
+    private final ScheduledThreadPoolExecutor thread;
+
+    private volatile Map<String, CachedGroup> known = Map.of();
+    private volatile Optional<BrokerGroup> own = Optional.empty();
+    private volatile boolean loaded;
+
+    // The following fields are confined to this class's thread.
+    private final FifoTopicLocations fifoTopics;
+    private final List<Runnable> waiting = new ArrayList<>();
+    private Optional<ManagedChannel> channel = Optional.empty();
+    private int asked;
+    private boolean asking;
+    private boolean again;
+    private String lastTrouble = "";
+
+    private record CachedGroup(
+            GroupRoutes view, BrokerGroup group, Map<String, TopicRoute> topics, Set<String> fifoTopics) {}
+
+    /**
+     * Creates an empty cache.
+     *
+     * @param interval the time between requests to a name server
+     * @param dataDirectory the directory that stores the locations of the other groups' FIFO topics
+     */
+    public BrokerGroupRouteCache(
+            String ownGroup,
+            int self,
+            List<HostPort> nameServers,
+            PeerProver prover,
+            Duration interval,
+            Path dataDirectory) {
+        this.fifoTopics = new FifoTopicLocations(dataDirectory);
+        this.ownGroup = ownGroup;
+        this.self = self;
+        this.nameServers = List.copyOf(nameServers);
+        this.prover = prover;
+        this.interval = interval;
+        this.thread = new ScheduledThreadPoolExecutor(
+                1, DaemonThreads.named("other-groups-" + self), new ThreadPoolExecutor.DiscardPolicy());
+    }
+
+    public void start() {
+        if (!nameServers.isEmpty()) {
+            var unused = thread.scheduleWithFixedDelay(this::fetch, 0, interval.toNanos(), TimeUnit.NANOSECONDS);
+        }
+    }
+
+    /** Returns the other broker groups, sorted by name. */
+    public List<BrokerGroup> groups() {
+        return known.values().stream().map(CachedGroup::group).toList();
+    }
+
+    /**
+     * Returns the groups that may have cluster settings, or empty if name servers are configured but none has responded
+     * yet.
+     */
+    public Optional<List<BrokerGroup>> maybeWithSettings() {
+        if (!loaded && !nameServers.isEmpty()) {
+            return Optional.empty();
+        }
+        return Optional.of(known.values().stream()
+                .filter(each -> !each.view.getNoSettings())
+                .map(CachedGroup::group)
+                .toList());
+    }
+
+    /**
+     * Returns the name server's view of this broker group, or empty if the group is not registered or no name server
+     * has responded.
+     */
+    public Optional<BrokerGroup> own() {
+        return own;
+    }
+
+    /** Returns the incarnation number of a replica of this group, or 0 if no name server has reported it. */
+    public long process(int replicaId) {
+        return own.stream()
+                .flatMap(group -> group.replicas().stream())
+                .filter(replica -> replica.id() == replicaId)
+                .mapToLong(Replica::process)
+                .findFirst()
+                .orElse(0);
+    }
+
+    /**
+     * Returns {@link Replica#createsByName} for a replica of this group, or false if no name server has reported it.
+     */
+    public boolean createsByName(int replicaId) {
+        return own.stream()
+                .flatMap(group -> group.replicas().stream())
+                .anyMatch(replica -> replica.id() == replicaId && replica.createsByName());
+    }
+
+    /**
+     * Returns the replicas of this group that accept remoting clients, or empty until a name server lists this replica
+     * among them.
+     */
+    public Optional<Set<Integer>> remotingReplicas() {
+        return own.map(group -> group.replicas().stream()
+                        .filter(Replica::remoting)
+                        .map(Replica::id)
+                        .collect(Collectors.toSet()))
+                .filter(replicas -> replicas.contains(self));
+    }
+
+    /** Returns the topic's locations in other broker groups, sorted by group name. */
+    @Override
+    public List<TopicQueues> places(String topic) {
+        List<TopicQueues> places = new ArrayList<>();
+        for (CachedGroup each : known.values()) {
+            TopicRoute route = each.topics.get(topic);
+            if (route != null) {
+                places.add(TopicQueues.of(each.group, route));
+            }
+        }
+        return places;
+    }
+
+    @Override
+    public List<String> formerReaders(String topic) {
+        return known.values().stream()
+                .flatMap(each -> each.view.getFormerReadersList().stream())
+                .filter(reader -> reader.getBegunTopicsList().contains(topic))
+                .map(GroupRetries::getGroup)
+                .distinct()
+                .toList();
+    }
+
+    @Override
+    public void checkCreation(String topic, Consumer<Optional<String>> listener) {
+        refresh(() -> listener.accept(checkCreation(topic)));
+    }
+
+    /**
+     * Runs the task after the next name server request succeeds or fails, or immediately if no name server is
+     * configured.
+     */
+    public void refresh(Runnable task) {
+        if (nameServers.isEmpty()) {
+            task.run();
+            return;
+        }
+        thread.execute(() -> {
+            waiting.add(task);
+            // The response to a request in flight may predate the topic, so the task waits for the next request.
+            if (!asking) {
+                fetch();
+            }
+        });
+    }
+
+    private Optional<String> checkCreation(String topic) {
+        List<TopicQueues> places = places(topic);
+        if (!places.isEmpty()) {
+            return Optional.of("it is hosted on broker group "
+                    + places.stream().map(place -> name(place.group())).collect(Collectors.joining(", "))
+                    + ": refresh its route");
+        }
+        Optional<String> lastSeenIn = fifoTopics.brokerGroupOf(topic);
+        if (lastSeenIn.isPresent()) {
+            return Optional.of("it is a FIFO topic of broker group " + lastSeenIn.get() + ", which is unavailable."
+                    + " Start that broker group. If it is permanently lost, run 'argosy topic create " + topic
+                    + " --type fifo'");
+        }
+        // Choose the creating group by the same rule as the routes (D18), so that two groups never both create the
+        // topic.
+        List<BrokerGroup> all = new ArrayList<>(groups());
+        all.add(own.orElseGet(this::unregistered));
+        return RouteEncoder.creator(topic, all)
+                .filter(group -> !group.name().equals(ownGroup))
+                .map(group -> "it is being created in broker group " + name(group) + ": refresh its route");
+    }
+
+    /** Returns this broker group as its clients see it while no name server reports it. */
+    private BrokerGroup unregistered() {
+        return new BrokerGroup(
+                ownGroup,
+                Optional.empty(),
+                0,
+                Optional.empty(),
+                List.of(new Replica(self, "", 0, "", true)),
+                Optional.of(1));
+    }
+
+    private static String name(BrokerGroup group) {
+        return group.name() + " ("
+                + group.replicas().stream()
+                        .map(replica -> new HostPort(replica.clientHost(), replica.clientPort()).toString())
+                        .collect(Collectors.joining(", "))
+                + ")";
+    }
+
+    @Override
+    public void close() {
+        thread.execute(this::disconnect);
+        thread.shutdown();
+    }
+
+    // The methods below run on this class's thread.
+
+    private void fetch() {
+        if (asking) {
+            return;
+        }
+        asking = true;
+        List<Runnable> answered = List.copyOf(waiting);
+        waiting.clear();
+        ManagedChannel open = channel.orElseGet(this::connect);
+        channel = Optional.of(open);
+        DescribeRoutesRequest request = request();
+        var unused = prover.call(open, () -> {
+                    UnaryResponseFuture<DescribeRoutesResponse> answer = new UnaryResponseFuture<>();
+                    RoutesGrpc.newStub(open)
+                            .withDeadlineAfter(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+                            .describeRoutes(request, answer);
+                    return answer.future();
+                })
+                .whenComplete((response, failure) -> thread.execute(() -> {
+                    asking = false;
+                    if (failure == null) {
+                        learn(response);
+                    } else {
+                        failed(failure);
+                    }
+                    answered.forEach(BrokerGroupRouteCache::run);
+                    if (!waiting.isEmpty()) {
+                        fetch();
+                    }
+                }));
+    }
+
+    /** Runs a task, isolating its failure from the tasks of other clients. */
+    private static void run(Runnable task) {
+        try {
+            task.run();
+        } catch (RuntimeException e) {
+            log.error("a request that waited for the routes of other broker groups failed", e);
+        }
+    }
+
+    private void retryFetch() {
+        again = false;
+        fetch();
+    }
+
+    private ManagedChannel connect() {
+        HostPort address = nameServers.get(asked % nameServers.size());
+        return prover.connect(InetSocketAddress.createUnresolved(address.host(), address.port()), ANSWER_BYTES_MAX);
+    }
+
+    private DescribeRoutesRequest request() {
+        DescribeRoutesRequest.Builder request =
+                DescribeRoutesRequest.newBuilder().setOwnGroup(ownGroup);
+        for (CachedGroup each : known.values()) {
+            request.addKnown(KnownTopics.newBuilder()
+                    .setGroupName(each.view.getName())
+                    .setGroupUuid(each.view.getGroupUuid())
+                    .setTerm(each.view.getTerm())
+                    .setTopicsVersion(each.view.getTopicsVersion()));
+        }
+        return request.build();
+    }
+
+    /**
+     * Handles a failed request. The next request goes to the next name server over a new channel, which resolves the
+     * host name again.
+     */
+    private void failed(Throwable failure) {
+        disconnect();
+        asked++;
+        String trouble = String.valueOf(failure.getMessage());
+        if (!trouble.equals(lastTrouble)) {
+            lastTrouble = trouble;
+            log.info(
+                    "the name server did not report the other broker groups; keeping the last known list"
+                            + " groups={} reason={}",
+                    known.keySet(),
+                    trouble);
+        }
+        if (!loaded && !again) {
+            // Retry soon, because a new broker group waits for the first response.
+            again = true;
+            var unused = thread.schedule(this::retryFetch, FIRST_AGAIN_MILLIS, TimeUnit.MILLISECONDS);
+        }
+    }
+
+    private void disconnect() {
+        channel.ifPresent(ManagedChannel::shutdownNow);
+        channel = Optional.empty();
+    }
+
+    private void learn(DescribeRoutesResponse response) {
+        lastTrouble = "";
+        Map<String, CachedGroup> now = new TreeMap<>();
+        Optional<BrokerGroup> ownNow = Optional.empty();
+        for (GroupRoutes view : response.getGroupsList()) {
+            if (view.getName().equals(ownGroup)) {
+                ownNow = Optional.of(group(view));
+                continue;
+            }
+            CachedGroup before = known.get(view.getName());
+            Map<String, TopicRoute> topics = view.getSameTopics() && before != null
+                    ? before.topics
+                    : view.getTopicsList().stream()
+                            .collect(Collectors.toUnmodifiableMap(TopicRoute::getName, Function.identity()));
+            Set<String> fifo = view.getSameTopics() && before != null ? before.fifoTopics : fifoTopicsOf(view);
+            now.put(
+                    view.getName(),
+                    new CachedGroup(view.toBuilder().clearTopics().build(), group(view), topics, fifo));
+        }
+        if (!now.keySet().equals(known.keySet())) {
+            log.info("other broker groups of the cluster groups={}", now.keySet());
+        }
+        Map<String, Set<String>> reported = new TreeMap<>();
+        now.forEach((name, each) -> reported.put(name, each.fifoTopics));
+        fifoTopics.update(reported);
+        known = now;
+        own = ownNow;
+        loaded = true;
+    }
+
+    private static Set<String> fifoTopicsOf(GroupRoutes view) {
+        return view.getTopicsList().stream()
+                .filter(topic -> topic.getAcceptMessageTypesList().contains(MessageType.FIFO_VALUE))
+                .map(TopicRoute::getName)
+                .collect(Collectors.toUnmodifiableSet());
+    }
+
+    private static BrokerGroup group(GroupRoutes view) {
+        AutoCreate create = view.getAutoCreate();
+        return new BrokerGroup(
+                view.getName(),
+                uuid(view.getGroupUuid()),
+                view.getTerm(),
+                view.getLeaderId() == 0 ? Optional.empty() : Optional.of(view.getLeaderId()),
+                view.getReplicasList().stream()
+                        .map(BrokerGroupRouteCache::replica)
+                        .toList(),
+                create.getEnabled() ? Optional.of(create.getQueueCount()) : Optional.empty(),
+                view.getLeaving());
+    }
+
+    private static Optional<UUID> uuid(ByteString bytes) {
+        if (bytes.size() != 2 * Long.BYTES) {
+            return Optional.empty();
+        }
+        ByteBuffer buffer = bytes.asReadOnlyByteBuffer();
+        return Optional.of(new UUID(buffer.getLong(), buffer.getLong()));
+    }
+
+    private static Replica replica(RoutedReplica routed) {
+        ReplicaAddress address = routed.getAddress();
+        return new Replica(
+                address.getReplicaId(),
+                address.getClientHost(),
+                address.getClientPort(),
+                new HostPort(address.getAdminHost(), address.getAdminPort()).toString(),
+                routed.getConnected(),
+                routed.getIncarnation(),
+                address.getClassicClients(),
+                routed.getConnected() && !address.getCreatesByHash());
+    }
+}

@@ -1,0 +1,128 @@
+package io.argosy.broker.protocol.registration;
+
+import io.argosy.broker.leader.LeaderLayer;
+import io.argosy.broker.leader.access.ClusterSettingsConverter;
+import io.argosy.broker.protocol.registration.BrokerGroupConnections.Target;
+import io.argosy.broker.state.command.ReplaceClusterSettings;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.settings.ClusterSettingsApplier;
+import io.argosy.proto.v1.DescribeSettingsRequest;
+import io.argosy.proto.v1.DescribeSettingsResponse;
+import io.grpc.Status;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Copies newer cluster settings from other broker groups. The leader polls them, mostly the settings' home group, and
+ * proposes newer settings to its own log. In a new group, every replica polls until it knows whether any settings
+ * exist.
+ */
+public final class ClusterSettingsSync {
+
+    private static final Logger log = LoggerFactory.getLogger(ClusterSettingsSync.class);
+
+    /** Every nth poll goes to the next group in turn instead of the home group, to discover that the home has moved. */
+    private static final int OTHERS_EVERY = 5;
+
+    private final LeaderLayer leading;
+    private final ClusterSettingsApplier settings;
+    private final BrokerGroupConnections links;
+    private final ClusterJoinGate joining;
+    private final InstantSource clock;
+    private final AtomicBoolean asking = new AtomicBoolean();
+    private int turn;
+    private volatile String lastTrouble = "";
+
+    public ClusterSettingsSync(
+            LeaderLayer leading, BrokerGroupConnections links, ClusterJoinGate joining, InstantSource clock) {
+        this.leading = leading;
+        this.settings = leading.state().settings();
+        this.links = links;
+        this.joining = joining;
+        this.clock = clock;
+    }
+
+    /** Polls one broker group. Call it about twice a second, from one thread. */
+    public void poll() {
+        joining.poll();
+        List<Target> others = links.targets();
+        if (others.isEmpty() || !(copies() || !joining.isOpen()) || !asking.compareAndSet(false, true)) {
+            return;
+        }
+        fetch(next(others).address());
+    }
+
+    private boolean copies() {
+        return leading.leadership().view().self() && leading.state().features().isOn(Feature.SHARED_SETTINGS);
+    }
+
+    private Target next(List<Target> others) {
+        turn++;
+        Target inTurn = others.get(Math.floorMod(joining.isOpen() ? turn / OTHERS_EVERY : turn, others.size()));
+        return turn % OTHERS_EVERY == 0
+                ? inTurn
+                : settings.current()
+                        .flatMap(own -> others.stream()
+                                .filter(other ->
+                                        other.group().equals(own.version().home()))
+                                .findFirst())
+                        .orElse(inTurn);
+    }
+
+    private void fetch(String address) {
+        DescribeSettingsRequest.Builder request = DescribeSettingsRequest.newBuilder();
+        settings.current().ifPresent(own -> request.setKnown(ClusterSettingsConverter.toProto(own.version())));
+        var unused = links.<DescribeSettingsResponse>send(
+                        address, (stub, answer) -> stub.describeSettings(request.build(), answer))
+                .whenComplete((answer, failure) -> {
+                    if (failure != null) {
+                        if (Status.fromThrowable(failure).getCode() == Status.Code.UNIMPLEMENTED) {
+                            joining.onResponse(false); // The other group runs a version without cluster settings.
+                        }
+                        logFailure(address + ": " + failure.getMessage());
+                    } else {
+                        learn(address, answer);
+                    }
+                    asking.set(false);
+                });
+    }
+
+    private void learn(String address, DescribeSettingsResponse answer) {
+        joining.onResponse(answer.hasTable());
+        if (!answer.hasTable()
+                || !ClusterSettingsConverter.isValid(answer.getTable().getStamp())
+                || !copies()) {
+            return;
+        }
+        ReplaceClusterSettings theirs =
+                ClusterSettingsConverter.command(clock.millis(), ReplaceClusterSettings.COPY, answer.getTable());
+        Optional<ReplaceClusterSettings> own = settings.current();
+        if (own.isPresent()
+                && !own.get().version().cluster().equals(theirs.version().cluster())) {
+            logFailure(address + " has the users and permissions of another cluster: both keep their own");
+        } else {
+            leading.proposals()
+                    .propose(
+                            theirs,
+                            ClusterSettingsApplier.Outcome.class,
+                            outcome -> log.info(
+                                    "users and permissions copied from={} version={} done={}",
+                                    address,
+                                    theirs.version().version(),
+                                    outcome.isDone()));
+        }
+    }
+
+    /** Logs a failure only if it differs from the previous one. */
+    private void logFailure(String what) {
+        if (!what.equals(lastTrouble)) {
+            lastTrouble = what;
+            log.warn(
+                    "cannot copy the users and permissions of the cluster; the local ones still apply reason={}", what);
+        }
+    }
+}

@@ -1,0 +1,261 @@
+package io.argosy.broker.protocol.registration;
+
+import io.argosy.broker.state.command.BrokerGroupStage;
+import io.argosy.broker.state.topic.TopicCatalog;
+import io.argosy.broker.state.topic.TopicCatalog.Change;
+import io.argosy.proto.v1.AutoCreate;
+import io.argosy.proto.v1.FullState;
+import io.argosy.proto.v1.GroupRetries;
+import io.argosy.proto.v1.RegistrationUpdate;
+import io.argosy.proto.v1.ReplicaAddress;
+import io.argosy.proto.v1.SeparateNamespaces;
+import io.argosy.server.config.HostPort;
+import io.argosy.wire.auth.PeerProver;
+import io.argosy.wire.grpc.DaemonThreads;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Keeps this replica registered with all name servers. */
+public final class NameServerRegistrar implements AutoCloseable {
+
+    private static final Logger log = LoggerFactory.getLogger(NameServerRegistrar.class);
+
+    private static final int NEWS_MAX = 4096;
+    private static final long LOOK_MILLIS = 1000;
+
+    private final RegistrarConfig config;
+    private final TopicCatalog topics;
+    private final Supplier<SeparateNamespaces> namespaces;
+    private final Supplier<List<GroupRetries>> retries;
+    private final Supplier<Optional<ReportedRaftState>> standing;
+    private final Supplier<List<ReplicaAddress>> replicas;
+    private final RegistrationAgeTracker held;
+    private List<ReplicaAddress> sentReplicas = List.of();
+    private List<GroupRetries> sentRetries = List.of();
+    private boolean registering;
+    private volatile boolean taken;
+    private final ScheduledThreadPoolExecutor thread;
+    private final List<NameServerLink> links;
+    private final TopicChangeHistory history = new TopicChangeHistory();
+
+    // Topic changes passed from other threads to the registrar thread.
+    private final BlockingQueue<Change> news = new ArrayBlockingQueue<>(NEWS_MAX);
+    private final AtomicBoolean newsLost = new AtomicBoolean();
+    private final AtomicBoolean wakened = new AtomicBoolean();
+
+    /**
+     * Creates a registrar. All suppliers must be callable from any thread.
+     *
+     * @param replicas the client and admin addresses of all replicas of the group, including this one
+     * @param namespaces the client namespaces that the cluster isolates
+     * @param retries the consumer groups that have their own retry policies
+     * @param standing this replica's current Raft state; empty until the group is bootstrapped, and nothing is
+     *     registered until then
+     * @param held how long each name server has accepted the group; owned by this registrar from now on
+     */
+    public NameServerRegistrar(
+            RegistrarConfig config,
+            Supplier<List<ReplicaAddress>> replicas,
+            TopicCatalog topics,
+            Supplier<SeparateNamespaces> namespaces,
+            Supplier<List<GroupRetries>> retries,
+            Supplier<Optional<ReportedRaftState>> standing,
+            RegistrationAgeTracker held,
+            PeerProver prover) {
+        this.held = held;
+        this.replicas = replicas;
+        this.config = config;
+        this.topics = topics;
+        this.namespaces = namespaces;
+        this.retries = retries;
+        this.standing = standing;
+        this.thread = new ScheduledThreadPoolExecutor(
+                1, DaemonThreads.named("registrar-" + config.self()), new ThreadPoolExecutor.DiscardPolicy());
+        this.links = config.nameServers().stream()
+                .map(address ->
+                        new NameServerLink(address, prover, thread, () -> fullState(address), () -> accepted(address)))
+                .toList();
+    }
+
+    /** Connects to all name servers and stays connected until closed. */
+    public void start() {
+        topics.onChange(this::changed);
+        var unused =
+                thread.scheduleWithFixedDelay(this::beat, 0, config.heartbeat().toNanos(), TimeUnit.NANOSECONDS);
+        var unusedToo = thread.scheduleWithFixedDelay(this::poll, LOOK_MILLIS, LOOK_MILLIS, TimeUnit.MILLISECONDS);
+    }
+
+    /** Polls the state that has no change listeners, and sends an early heartbeat if it changed. */
+    private void poll() {
+        if (standing.get().isPresent() != registering || (registering && hasChanged())) {
+            beat();
+        }
+    }
+
+    private boolean hasChanged() {
+        return !replicas.get().equals(sentReplicas) || !retries.get().equals(sentRetries);
+    }
+
+    /** Notifies the name servers immediately that this replica's role or term has changed. Callable from any thread. */
+    public void standingChanged() {
+        thread.execute(this::beat);
+    }
+
+    /**
+     * Sends the full state immediately, for changes that a delta cannot carry, such as namespaces and the drain stage.
+     * Callable from any thread.
+     */
+    public void sendFullState() {
+        thread.execute(() -> {
+            links.forEach(NameServerLink::sendFullNext);
+            beat();
+        });
+    }
+
+    @Override
+    public void close() {
+        thread.execute(() -> links.forEach(NameServerLink::close));
+        thread.shutdown();
+        try {
+            // The registrar thread may still be writing to the data directory.
+            if (!thread.awaitTermination(1, TimeUnit.SECONDS)) {
+                log.warn("the registrar is still running replica={}", config.self());
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /** Returns the registration state for each name server. Callable from any thread. */
+    public List<NameServerState> nameServers() {
+        return links.stream().map(NameServerLink::state).toList();
+    }
+
+    /** Returns whether the name server routes clients to this replica. */
+    public boolean isAcceptedBy(String nameServer) {
+        return nameServers().stream()
+                .filter(server -> server.address().toString().equals(nameServer))
+                .anyMatch(server -> server.standing() == NameServerState.RegistrationStatus.REGISTERED);
+    }
+
+    /** Returns whether the name server has a different cluster secret. */
+    public boolean isSecretRejectedBy(String nameServer) {
+        return nameServers().stream()
+                .filter(server -> server.address().toString().equals(nameServer))
+                .anyMatch(server -> NameServerState.isSecretMismatch(server.detail()));
+    }
+
+    /** Returns the reason if at least one name server rejects this replica and none accepts it. */
+    public Optional<String> rejection() {
+        List<NameServerState> all = nameServers();
+        return all.stream().anyMatch(server -> server.standing() == NameServerState.RegistrationStatus.REGISTERED)
+                ? Optional.empty()
+                : all.stream()
+                        .filter(server -> server.standing() == NameServerState.RegistrationStatus.REFUSED)
+                        .findFirst()
+                        .map(server -> "clients are not routed here: " + server.address() + " " + server.detail());
+    }
+
+    /**
+     * Returns {@link #rejection} until a name server first accepts this replica, so that a later rejection does not stop
+     * a serving replica.
+     */
+    public Optional<String> rejectionAtStart() {
+        return taken ? Optional.empty() : rejection();
+    }
+
+    private void accepted(HostPort nameServer) {
+        taken = true;
+        standing.get().ifPresent(now -> held.accepted(nameServer, now.groupUuid()));
+    }
+
+    /** Queues a topic change for the registrar thread. Runs on the applier thread and never blocks. */
+    private void changed(Change change) {
+        if (!news.offer(change)) {
+            newsLost.set(true);
+        }
+        if (wakened.compareAndSet(false, true)) {
+            thread.execute(this::sendChanges);
+        }
+    }
+
+    private void sendChanges() {
+        wakened.set(false);
+        drainChanges();
+        standing.get().ifPresent(now -> links.forEach(link -> link.sendChanges(history, now.fence(config.self()))));
+    }
+
+    /** Sends a heartbeat and catches all exceptions, which would otherwise cancel the periodic task. */
+    private void beat() {
+        try {
+            beatOnce();
+        } catch (RuntimeException e) {
+            log.error("heartbeat to name servers failed, retrying at the next interval", e);
+        }
+    }
+
+    private void beatOnce() {
+        drainChanges();
+        Optional<ReportedRaftState> now = standing.get();
+        registering = now.isPresent();
+        if (now.isPresent()) {
+            if (hasChanged()) {
+                sentReplicas = replicas.get();
+                sentRetries = retries.get();
+                links.forEach(NameServerLink::sendFullNext);
+            }
+            links.forEach(link -> link.heartbeat(history, now.get().fence(config.self())));
+        } else {
+            // This replica was removed from its group or has not joined one yet, so clients must not be routed here.
+            links.forEach(NameServerLink::disconnect);
+        }
+    }
+
+    private void drainChanges() {
+        boolean lost = newsLost.getAndSet(false);
+        for (Change change = news.poll(); change != null; change = news.poll()) {
+            history.add(change);
+        }
+        if (lost) {
+            history.forget();
+            links.forEach(NameServerLink::sendFullNext);
+        }
+    }
+
+    /**
+     * Builds the full state. It reads the version first, so the topics are at least as new; sending a change twice is
+     * harmless.
+     */
+    private Optional<RegistrationUpdate> fullState(HostPort nameServer) {
+        long version = topics.version();
+        return standing.get()
+                .map(now -> RegistrationUpdate.newBuilder()
+                        .setFull(FullState.newBuilder()
+                                .setReplicaId(config.self())
+                                .setIncarnation(config.incarnation())
+                                .setHeldSeconds(held.seconds(nameServer, now.groupUuid()))
+                                .setFence(now.fence(config.self()))
+                                .addAllReplicas(replicas.get())
+                                .setTopicsVersion(version)
+                                .addAllTopics(topics.all().stream()
+                                        .map(TopicChangeHistory::route)
+                                        .toList())
+                                .setLeaving(topics.stage() == BrokerGroupStage.LEAVING)
+                                .setGone(topics.stage() == BrokerGroupStage.GONE)
+                                .setNamespaces(namespaces.get())
+                                .addAllRetries(retries.get())
+                                .setAutoCreate(AutoCreate.newBuilder()
+                                        .setEnabled(config.autoCreate().enabled())
+                                        .setQueueCount(config.autoCreate().queueCount())))
+                        .build());
+    }
+}

@@ -1,0 +1,24 @@
+package io.argosy.broker.protocol.registration;
+
+import io.argosy.proto.v1.GroupFence;
+import io.argosy.wire.route.DescribeClusterService;
+import java.util.UUID;
+
+/**
+ * This replica's Raft state, as it is reported to the name servers.
+ *
+ * @param recoveryEpoch the number of forced recoveries of the group
+ * @param leading whether this replica is the leader; only a leader claims the term at the name servers
+ */
+public record ReportedRaftState(String groupName, UUID groupUuid, long recoveryEpoch, long term, boolean leading) {
+
+    GroupFence fence(int self) {
+        return GroupFence.newBuilder()
+                .setGroupName(groupName)
+                .setGroupUuid(DescribeClusterService.bytes(groupUuid))
+                .setRecoveryEpoch(recoveryEpoch)
+                .setTerm(term)
+                .setLeaderId(leading ? self : 0)
+                .build();
+    }
+}

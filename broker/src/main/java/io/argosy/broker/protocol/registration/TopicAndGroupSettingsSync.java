@@ -1,0 +1,175 @@
+package io.argosy.broker.protocol.registration;
+
+import com.google.protobuf.ByteString;
+import io.argosy.broker.leader.core.CommandProposer;
+import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.settings.SettingsSyncView;
+import io.argosy.proto.v1.ListChangedSettingsRequest;
+import io.argosy.proto.v1.ListChangedSettingsResponse;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Copies newer topic and consumer group settings from other broker groups. The leader polls the groups in turn and
+ * proposes the newer settings to its own log. In a new group, every replica polls until it has the consumer group
+ * settings.
+ */
+public final class TopicAndGroupSettingsSync {
+    private static final Logger log = LoggerFactory.getLogger(TopicAndGroupSettingsSync.class);
+
+    /** The number of polls (10 seconds) after which a new group opens without the settings and copies them later. */
+    private static final int POLLS_MAX = 20;
+
+    private final SettingsSyncView own;
+    private final BooleanSupplier copies;
+    private final CommandProposer proposals;
+    private final BrokerGroupConnections links;
+    private final InstantSource clock;
+
+    /** The polled replicas, by admin address. */
+    private final Map<String, SourceReplica> sources = new HashMap<>();
+
+    private int turn;
+    private volatile boolean asked;
+
+    /**
+     * Creates the synchronizer.
+     *
+     * @param copies whether this replica is the leader and the feature level allows copied settings
+     */
+    public TopicAndGroupSettingsSync(
+            SettingsSyncView own,
+            BooleanSupplier copies,
+            CommandProposer proposals,
+            BrokerGroupConnections links,
+            InstantSource clock) {
+        this.own = own;
+        this.copies = copies;
+        this.proposals = proposals;
+        this.links = links;
+        this.clock = clock;
+    }
+
+    /**
+     * Returns whether a new group can stop waiting: it has another group's settings, or no group provides them.
+     * Callable from any thread.
+     */
+    public boolean isSynced() {
+        return asked || addresses().isEmpty();
+    }
+
+    private List<String> addresses() {
+        return links.targets().stream()
+                .map(BrokerGroupConnections.Target::address)
+                .toList();
+    }
+
+    /** Polls the next broker group. Call it about twice a second, from one thread. */
+    public void poll() {
+        boolean isNew = !asked && own.topics().version() == 0;
+        List<String> addresses = copies.getAsBoolean() || isNew ? addresses() : List.of();
+        sources.keySet().retainAll(addresses);
+        if (addresses.isEmpty()) {
+            return;
+        }
+        if (++turn == POLLS_MAX) {
+            asked = true;
+        }
+        sources.computeIfAbsent(addresses.get(Math.floorMod(turn, addresses.size())), SourceReplica::new)
+                .ask();
+    }
+
+    /**
+     * The progress of copying another group's settings.
+     *
+     * @param revision the revision reported with the first page; 0 before that
+     * @param topicsVersion the local topics version at that time; a topic created later has missed its settings
+     * @param next the token of the next page; empty after the last page
+     */
+    private record SyncProgress(long revision, long topicsVersion, String next) {}
+
+    /** A replica of another broker group from which settings are copied. */
+    private final class SourceReplica {
+        private final String address;
+        private final AtomicBoolean asking = new AtomicBoolean();
+
+        private volatile SyncProgress taken = new SyncProgress(0, 0, "");
+        private volatile String lastTrouble = "";
+
+        SourceReplica(String address) {
+            this.address = address;
+        }
+
+        void ask() {
+            if (!asking.compareAndSet(false, true)) {
+                return;
+            }
+            SyncProgress before = taken;
+            long topicsVersion = own.topics().version();
+            boolean first = before.next.isEmpty();
+            ListChangedSettingsRequest request = ListChangedSettingsRequest.newBuilder()
+                    .setKnownRevision(first && before.topicsVersion == topicsVersion ? before.revision : 0)
+                    .setAfter(before.next)
+                    .build();
+            var unused = links.<ListChangedSettingsResponse>send(
+                            address, (stub, answer) -> stub.listChangedSettings(request, answer))
+                    .thenCompose(page -> take(page).thenAccept(all -> {
+                        if (all) {
+                            taken = first
+                                    ? new SyncProgress(page.getRevision(), topicsVersion, page.getNext())
+                                    : new SyncProgress(before.revision, before.topicsVersion, page.getNext());
+                            if (page.getNext().isEmpty()) {
+                                asked = true;
+                            }
+                        }
+                    }))
+                    .whenComplete((done, failure) -> {
+                        if (failure != null) {
+                            failed(String.valueOf(failure.getMessage()));
+                        }
+                        asking.set(false);
+                    });
+        }
+
+        /** Proposes the page's newer settings. Completes with true once this replica has applied all of them. */
+        private CompletableFuture<Boolean> take(ListChangedSettingsResponse page) {
+            List<Command> news = new ArrayList<>();
+            for (ByteString copy : page.getCopiesList()) {
+                own.toLocalCommand(copy.asReadOnlyByteBuffer(), clock.millis()).ifPresent(news::add);
+            }
+            if (news.isEmpty() || !copies.getAsBoolean()) {
+                return CompletableFuture.completedFuture(news.isEmpty());
+            }
+            // The page is requested again until the feature level here allows the rest.
+            boolean complete = !news.removeIf(copy -> !own.isSupported(copy));
+            if (news.isEmpty()) {
+                return CompletableFuture.completedFuture(false);
+            }
+            log.info("copying newer settings of topics and consumer groups from={} count={}", address, news.size());
+            CompletableFuture<Boolean> all = CompletableFuture.completedFuture(complete);
+            for (Command copy : news) {
+                CompletableFuture<Boolean> done = new CompletableFuture<>();
+                proposals.propose(copy, outcome -> done.complete(outcome.isDone()));
+                all = all.thenCombine(done, Boolean::logicalAnd);
+            }
+            return all;
+        }
+
+        /** Logs a failure only if it differs from the previous one. */
+        private void failed(String why) {
+            asked = true;
+            if (!why.equals(lastTrouble)) {
+                lastTrouble = why;
+                log.warn("settings of topics and consumer groups were not copied from={} reason={}", address, why);
+            }
+        }
+    }
+}

@@ -1,0 +1,105 @@
+package io.argosy.broker.protocol.registration;
+
+import io.argosy.broker.state.topic.TopicCatalog;
+import io.argosy.broker.state.topic.TopicCatalog.Change;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.proto.v1.Delta;
+import io.argosy.proto.v1.GroupFence;
+import io.argosy.proto.v1.TopicRoute;
+import io.argosy.proto.v2.MessageType;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * The most recent topic changes, so that a name server that is slightly behind can get a delta instead of the full
+ * state.
+ */
+final class TopicChangeHistory {
+
+    private static final int CHANGES_MAX = 4096;
+
+    private final Deque<Change> changes = new ArrayDeque<>();
+
+    void add(Change change) {
+        if (!changes.isEmpty() && change.version() != changes.getLast().version() + 1) {
+            changes.clear();
+        }
+        changes.add(change);
+        if (changes.size() > CHANGES_MAX) {
+            changes.remove();
+        }
+    }
+
+    void forget() {
+        changes.clear();
+    }
+
+    /** Returns whether this history contains a change after the given version. */
+    boolean hasNewerThan(long version) {
+        return !changes.isEmpty() && changes.getLast().version() > version;
+    }
+
+    /**
+     * Returns the last change of each topic since the given version, or empty if the history does not reach back that
+     * far.
+     */
+    Optional<Delta> since(long version, GroupFence fence) {
+        if (changes.isEmpty() || changes.getFirst().version() > version + 1) {
+            return Optional.empty();
+        }
+        Map<String, Change> lastByName = new LinkedHashMap<>();
+        for (Change change : changes) {
+            if (change.version() > version) {
+                lastByName.put(name(change), change);
+            }
+        }
+        Delta.Builder delta = Delta.newBuilder()
+                .setFence(fence)
+                .setBaseTopicsVersion(version)
+                .setTopicsVersion(Math.max(version, changes.getLast().version()));
+        lastByName.forEach((name, change) -> {
+            if (change instanceof Change.Created created) {
+                delta.addChangedTopics(route(created.topic()));
+            } else if (change instanceof Change.Altered altered) {
+                delta.addChangedTopics(route(altered.topic()));
+            } else {
+                delta.addDeletedTopics(name);
+            }
+        });
+        return Optional.of(delta.build());
+    }
+
+    static TopicRoute route(TopicView topic) {
+        return TopicRoute.newBuilder()
+                .setName(topic.name())
+                .setTopicId(topic.topicId())
+                .setQueueCount(topic.queueCount())
+                .addAllAcceptMessageTypes(
+                        topic.isFifo()
+                                ? List.of(MessageType.FIFO_VALUE)
+                                : List.of(
+                                        MessageType.NORMAL_VALUE,
+                                        MessageType.DELAY_VALUE,
+                                        MessageType.TRANSACTION_VALUE))
+                .setReadOnly(!topic.permission().mayWrite())
+                .setWriteOnly(!topic.permission().mayRead())
+                .build();
+    }
+
+    private static String name(TopicCatalog.Change change) {
+        if (change instanceof Change.Created created) {
+            return created.topic().name();
+        }
+        if (change instanceof Change.Altered altered) {
+            return altered.topic().name();
+        }
+        if (change instanceof Change.Deleted deleted) {
+            return deleted.name();
+        }
+        throw new AssertionError(change);
+    }
+}

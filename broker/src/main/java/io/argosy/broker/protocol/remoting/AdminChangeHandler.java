@@ -1,0 +1,245 @@
+package io.argosy.broker.protocol.remoting;
+
+import static io.argosy.proto.v1.AdminCode.ADMIN_CODE_ALREADY_EXISTS;
+import static io.argosy.proto.v1.AdminCode.ADMIN_CODE_NOT_FOUND;
+import static io.argosy.proto.v1.AdminCode.ADMIN_CODE_OK;
+
+import com.google.protobuf.Message;
+import io.argosy.proto.v1.AdminCode;
+import io.argosy.proto.v1.AdminGrpc;
+import io.argosy.proto.v1.AdminStatus;
+import io.argosy.proto.v1.AlterTopicRequest;
+import io.argosy.proto.v1.ConfigureGroupRequest;
+import io.argosy.proto.v1.CreateTopicRequest;
+import io.argosy.proto.v1.DeleteGroupRequest;
+import io.argosy.proto.v1.DeleteTopicRequest;
+import io.argosy.proto.v1.SeekGroupRequest;
+import io.argosy.proto.v1.SoughtQueue;
+import io.argosy.proto.v1.TopicPermission;
+import io.argosy.proto.v1.TopicType;
+import io.argosy.server.remoting.GoClientQuirks;
+import io.argosy.server.remoting.RemotingJson;
+import io.argosy.server.remoting.RemotingRequest;
+import io.argosy.server.remoting.RemotingResponseCode;
+import io.argosy.wire.name.ResourceNames;
+import io.grpc.MethodDescriptor;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+
+/**
+ * Handles the requests of {@code mqadmin} and the dashboard that change topics, consumer groups and offsets. It calls
+ * the admin service, which checks the user's permissions.
+ *
+ * @param leads whether this replica is the leader; tools send some requests to all replicas
+ */
+record AdminChangeHandler(AdminQueryHandler tools, BooleanSupplier leads) {
+
+    /** The duration of a pause that should not end by itself. */
+    private static final long ENDLESS_MILLIS = Duration.ofDays(3650).toMillis();
+
+    /** The default number of retries in RocketMQ's clients and tools. */
+    private static final int RETRIES = 16;
+
+    // ---- topics ----
+
+    /** Creates the topic, or alters it if it exists. */
+    void topic(RemotingRequest request) {
+        String name = request.text("topic");
+        int queues = queueCount(request);
+        TopicPermission permission = permission((int) request.numberOr("perm", 6));
+        TopicType type = type(request.textOr("attributes", ""));
+        var create = CreateTopicRequest.newBuilder()
+                .setName(name)
+                .setQueueCount(queues)
+                .setType(type);
+        change(request, AdminGrpc.getCreateTopicMethod(), create.build(), ADMIN_CODE_ALREADY_EXISTS, created -> {
+            boolean isNew = created.getStatus().getCode() == ADMIN_CODE_OK;
+            if (isNew && permission == TopicPermission.TOPIC_PERMISSION_READ_WRITE) {
+                request.done();
+                return;
+            }
+            var alter = AlterTopicRequest.newBuilder().setName(name).setType(type);
+            alter.setQueueCount(isNew ? 0 : queues).setPermission(permission);
+            change(request, AdminGrpc.getAlterTopicMethod(), alter.build(), ADMIN_CODE_OK, altered -> request.done());
+        });
+    }
+
+    private static int queueCount(RemotingRequest request) {
+        long read = request.numberOr("readQueueNums", 0);
+        long write = request.numberOr("writeQueueNums", 0);
+        if (read != write) {
+            throw RemotingResponseCode.illegal(
+                    "the read queue count (" + read + ") and the write queue count (" + write + ") must be equal:"
+                            + " pass the same number to -r and -w. Queues cannot be removed. To use fewer, move"
+                            + " producers to a new topic; to stop all writes, use -p 4");
+        }
+        return (int) read;
+    }
+
+    /**
+     * Returns the topic type in the attributes. A normal topic accepts all kinds of messages except ordered ones.
+     *
+     * @param attributes a comma-separated list, such as {@code +message.type=FIFO}
+     */
+    private static TopicType type(String attributes) {
+        String named = '+' + AdminQueryHandler.TYPE + '=';
+        return Arrays.stream(attributes.split(",", -1))
+                .filter(attribute -> attribute.startsWith(named))
+                .map(type -> type.equals(named + "FIFO") ? TopicType.TOPIC_TYPE_FIFO : TopicType.TOPIC_TYPE_NORMAL)
+                .findFirst()
+                .orElse(TopicType.TOPIC_TYPE_UNSPECIFIED);
+    }
+
+    private static TopicPermission permission(int bits) {
+        return switch (bits & 6) {
+            case 6 -> TopicPermission.TOPIC_PERMISSION_READ_WRITE;
+            case 4 -> TopicPermission.TOPIC_PERMISSION_READ;
+            case 2 -> TopicPermission.TOPIC_PERMISSION_WRITE;
+            default -> TopicPermission.TOPIC_PERMISSION_NONE;
+        };
+    }
+
+    void deleteTopic(RemotingRequest request) {
+        String name = request.text("topic");
+        // Tools delete a group's retry and dead-letter topics, which may never have existed. A Go client would see
+        // "not found" as a timeout.
+        boolean mayBeMissing = GoClientQuirks.sent(request.frame)
+                || name.startsWith(ResourceNames.RETRY_PREFIX)
+                || name.startsWith(ResourceNames.DEAD_LETTER_PREFIX);
+        var delete = DeleteTopicRequest.newBuilder().setName(name).build();
+        AdminCode also = mayBeMissing ? ADMIN_CODE_NOT_FOUND : ADMIN_CODE_OK;
+        change(request, AdminGrpc.getDeleteTopicMethod(), delete, also, deleted -> request.done());
+    }
+
+    // ---- consumer groups ----
+
+    /** Creates or configures a consumer group. Tools always send all settings. */
+    void group(RemotingRequest request) {
+        RemotingJson settings = request.body();
+        int retries = (int) settings.number("retryMaxTimes");
+        if (settings.text("retryQueueNums").isPresent() && settings.number("retryQueueNums") < 1) {
+            throw RemotingResponseCode.illegal(
+                    "retryQueueNums must be at least 1: to disable retries, set retryMaxTimes to 0 (-r 0)");
+        }
+        boolean isPaused = !settings.flag("consumeEnable");
+        ConfigureGroupRequest.Builder group = ConfigureGroupRequest.newBuilder()
+                .setName(settings.text("groupName").orElse(""))
+                .setAttempts(retries == RETRIES ? 0 : retries + 1)
+                .setPauseMillis(isPaused ? ENDLESS_MILLIS : 0)
+                .setPauseReason(isPaused ? "mqadmin updateSubGroup" : "");
+        RetryPolicyParser.delays(settings.object("groupRetryPolicy")).ifPresent(group::setDelays);
+        var method = AdminGrpc.getConfigureGroupMethod();
+        change(request, method, group.setCreate(true).build(), ADMIN_CODE_ALREADY_EXISTS, created -> {
+            if (created.getStatus().getCode() == ADMIN_CODE_OK) {
+                request.done();
+            } else {
+                change(request, method, group.setCreate(false).build(), ADMIN_CODE_OK, configured -> request.done());
+            }
+        });
+    }
+
+    /**
+     * Deletes a consumer group. A missing group is not an error, because the dashboard sends this request to each
+     * broker name of the broker group.
+     */
+    void deleteGroup(RemotingRequest request) {
+        var delete = DeleteGroupRequest.newBuilder().setName(request.text("groupName"));
+        change(request, AdminGrpc.getDeleteGroupMethod(), delete.build(), ADMIN_CODE_NOT_FOUND, gone -> request.done());
+    }
+
+    /**
+     * Tools send a reset of a whole topic to every replica. Only the leader applies it, because each reset pauses the
+     * consumers for 10 s. They send a reset of one queue to a single replica, which may be a follower.
+     */
+    void seek(RemotingRequest request) {
+        boolean oneQueue = request.numberOr("queueId", -1) >= 0;
+        SeekGroupRequest.Builder seek = SeekGroupRequest.newBuilder()
+                .setGroup(request.text("group"))
+                .setTopic(request.text("topic"))
+                .setDryRun(!oneQueue && !leads.getAsBoolean());
+        long millis = request.number("timestamp");
+        if (oneQueue) {
+            seek.setQueueId((int) request.number("queueId"));
+        }
+        if (request.numberOr("offset", -1) >= 0) {
+            seek.setOffset(request.number("offset"));
+        } else if (millis < 0) {
+            seek.setEarliest(false);
+        } else {
+            seek.setTimeMillis(millis);
+        }
+        // Tools commit an explicit offset first and never set isForce with it, so the offset is not behind the group.
+        if (!seek.hasOffset() && request.textOr("isForce", "true").equals("false")) {
+            seekBack(request, seek);
+        } else {
+            seek(request, seek, sought -> sendOffsets(request, sought));
+        }
+    }
+
+    /** Resets only the queues whose new offset is before the group's current offset. */
+    private void seekBack(RemotingRequest request, SeekGroupRequest.Builder seek) {
+        seek(request, seek.clone().setDryRun(true), would -> {
+            List<SoughtQueue> back = would.stream()
+                    .filter(queue -> queue.getToOffset() < queue.getFromOffset())
+                    .toList();
+            if (back.size() == would.size()) {
+                seek(request, seek, sought -> sendOffsets(request, sought));
+            } else {
+                seekOneByOne(request, seek, back, 0);
+            }
+        });
+    }
+
+    private void seekOneByOne(
+            RemotingRequest request, SeekGroupRequest.Builder seek, List<SoughtQueue> queues, int next) {
+        if (next == queues.size()) {
+            sendOffsets(request, queues);
+        } else {
+            seek.setQueueId(queues.get(next).getQueueId());
+            seek(request, seek, sought -> seekOneByOne(request, seek, queues, next + 1));
+        }
+    }
+
+    private void seek(RemotingRequest request, SeekGroupRequest.Builder seek, Consumer<List<SoughtQueue>> answer) {
+        var method = AdminGrpc.getSeekGroupMethod();
+        change(request, method, seek.build(), ADMIN_CODE_OK, sought -> answer.accept(sought.getQueuesList()));
+    }
+
+    private void sendOffsets(RemotingRequest request, List<SoughtQueue> queues) {
+        String topic = request.text("topic");
+        Map<Integer, Long> offsets = new TreeMap<>();
+        queues.forEach(queue -> offsets.put(queue.getQueueId(), queue.getToOffset()));
+        request.done(tools.offsetTable(topic, offsets));
+    }
+
+    // ---- shared ----
+
+    /**
+     * Calls the admin service, and responds with the error if the call fails.
+     *
+     * @param also a further code that counts as success
+     */
+    private static <Q extends Message, A extends Message> void change(
+            RemotingRequest request, MethodDescriptor<Q, A> method, Q question, AdminCode also, Consumer<A> done) {
+
+        AdminQueryHandler.callAdmin(request, method, question, answer -> {
+            // Every response of the admin service has this field.
+            var how =
+                    (AdminStatus) answer.getField(answer.getDescriptorForType().findFieldByName("status"));
+            if (how.getCode() == ADMIN_CODE_OK || how.getCode() == also) {
+                request.next(() -> done.accept(answer));
+            } else {
+                request.respond(
+                        how.getCode() == AdminCode.ADMIN_CODE_NO_LEADER
+                                ? RemotingResponseCode.ERROR
+                                : RemotingResponseCode.ILLEGAL,
+                        how.getMessage());
+            }
+        });
+    }
+}

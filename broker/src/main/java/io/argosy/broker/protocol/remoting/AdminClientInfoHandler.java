@@ -1,0 +1,211 @@
+package io.argosy.broker.protocol.remoting;
+
+import com.google.protobuf.ByteString;
+import io.argosy.proto.v1.AdminCode;
+import io.argosy.proto.v1.AdminGrpc;
+import io.argosy.proto.v1.ClientInfo;
+import io.argosy.proto.v1.GroupFilter;
+import io.argosy.proto.v1.ListClientsRequest;
+import io.argosy.server.remoting.ClientLanguages;
+import io.argosy.server.remoting.RemotingAccessControl;
+import io.argosy.server.remoting.RemotingJson;
+import io.argosy.server.remoting.RemotingRequest;
+import io.argosy.server.remoting.RemotingRequestAuditor;
+import io.argosy.server.remoting.RemotingResponseCode;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/**
+ * Handles the requests of {@code mqadmin} and the dashboard about connected clients. A request for one consumer is
+ * forwarded to that consumer, which has a connection to each replica.
+ */
+record AdminClientInfoHandler(
+        RemotingClientRegistry clients,
+        AdminQueryHandler tools,
+        MessageSearchHandler searches,
+        RemotingAccessControl keys,
+        RemotingRequestAuditor audit) {
+
+    // ---- lists ----
+
+    void consumers(RemotingRequest request) {
+        String group = request.text("consumerGroup");
+        list(request, group, any -> true, living -> {
+            if (living.isEmpty()) {
+                request.respond(RemotingResponseCode.NOT_ONLINE, "no consumer of the group " + group + " is connected");
+                return;
+            }
+            Set<String> topics = new TreeSet<>();
+            living.forEach(client -> topics.addAll(client.getTopicsList()));
+            AdminQueryHandler.describeGroup(request, group, described -> {
+                String subscriptions =
+                        RemotingJson.join(topics, topic -> subscription(topic, described.getFiltersList()));
+                request.done("{" + connections(living) + ',' + ConsumerModeCodec.json(described.getRemotingMode())
+                        + ",\"subscriptionTable\":{" + subscriptions + "}}");
+            });
+        });
+    }
+
+    /** Returns the subscription to a topic as JSON. Tools can show only one filter per topic. */
+    private static String subscription(String topic, List<GroupFilter> filters) {
+        GroupFilter filter = filters.stream()
+                .filter(each -> each.getTopic().equals(topic))
+                .findFirst()
+                .orElse(GroupFilter.newBuilder().setExpression("*").build());
+        List<String> tags = filter.getSql() || filter.getExpression().equals("*")
+                ? List.of()
+                : Arrays.stream(filter.getExpression().split("\\|\\|", -1))
+                        .map(String::strip)
+                        .toList();
+        return RemotingJson.quoted(topic) + ":{\"expressionType\":\"" + (filter.getSql() ? "SQL92" : "TAG")
+                + "\",\"subString\":" + RemotingJson.quoted(filter.getExpression()) + ",\"tagsSet\":"
+                + RemotingJson.array(tags)
+                + ",\"topic\":" + RemotingJson.quoted(topic) + '}';
+    }
+
+    void producers(RemotingRequest request) {
+        String group = request.text("producerGroup");
+        String end = RemotingClientSessions.clientId("", RemotingClientSessions.producer(group));
+        list(request, "", client -> client.getClientId().endsWith(end), living -> {
+            if (living.isEmpty()) {
+                request.respond(RemotingResponseCode.ERROR, "no producer of the group " + group + " is connected");
+            } else {
+                request.done('{' + connections(living) + '}');
+            }
+        });
+    }
+
+    private static String connections(List<ClientInfo> living) {
+        return living.stream()
+                .map(client -> "{\"clientAddr\":" + RemotingJson.quoted(client.getAddress()) + ",\"clientId\":"
+                        + RemotingJson.quoted(client.getClientId()) + ",\"language\":"
+                        + RemotingJson.quoted(ClientLanguages.name(ClientLanguages.number(client.getLanguage())))
+                        + ",\"version\":"
+                        + ClientLanguages.ordinal(client.getVersion()) + '}')
+                .collect(Collectors.joining(",", "\"connectionSet\":[", "]"));
+    }
+
+    /**
+     * Lists the connected clients that the operator is permitted to see.
+     *
+     * @param group a consumer group; empty for all clients
+     */
+    private static void list(
+            RemotingRequest request, String group, Predicate<ClientInfo> wanted, Consumer<List<ClientInfo>> answer) {
+        var query = ListClientsRequest.newBuilder().setGroup(group);
+        List<ClientInfo> found = new ArrayList<>();
+        AdminQueryHandler.callPaged(
+                request, AdminGrpc.getListClientsMethod(), query::build, () -> answer.accept(found), page -> {
+                    if (page.getStatus().getCode() != AdminCode.ADMIN_CODE_OK) {
+                        throw new RemotingResponseCode.RejectedException(
+                                RemotingResponseCode.ERROR, page.getStatus().getMessage());
+                    }
+                    page.getClientsList().stream()
+                            .filter(client -> client.getLeftMillis() == 0 && wanted.test(client))
+                            .forEach(found::add);
+                    page.getClientsList().forEach(client -> query.setAfter(client.getClientId()));
+                    return page.getMore();
+                });
+    }
+
+    // ---- one consumer ----
+
+    /** @param group the consumer group, under the name that the consumer uses */
+    private record Member(RemotingClientSessions sessions, String group) {}
+
+    /**
+     * Responds with the queues and settings of a consumer. A thread dump also requires the permission to manage the
+     * group.
+     */
+    void state(RemotingRequest request) {
+        boolean threads = request.flag("jstackEnable");
+        if (threads) {
+            checkManages(request, "dump consumer threads");
+        }
+        find(request, member -> {
+            String id = request.text("clientId");
+            var fields = Map.of("consumerGroup", member.group, "clientId", id, "jstackEnable", String.valueOf(threads));
+            forward(request, member, fields, ByteString.EMPTY);
+        });
+    }
+
+    /** Delivers a stored message to a consumer's listener again, without changing the group's offsets. */
+    void deliver(RemotingRequest request) {
+        checkManages(request, "redeliver messages");
+        String id = request.text("msgId");
+        OffsetMessageIds.Location location = searches.locate(request, id)
+                .orElseThrow(() -> RemotingResponseCode.illegal("no message has the offset id " + id));
+        String topic = location.topic();
+        find(request, member -> {
+            String user = member.sessions.user();
+            if (!keys.mayRead(user, request.full(topic))) {
+                throw new RemotingResponseCode.RejectedException(
+                        RemotingResponseCode.NO_PERMISSION,
+                        "the consumer's user '" + user + "' lacks the permission to subscribe topic:"
+                                + request.textOr("topic", "(that of the message)"));
+            }
+            searches.at(request, topic, location.place(), found -> {
+                if (found.isEmpty()) {
+                    request.respond(RemotingResponseCode.NOT_FOUND, "no such message is stored");
+                } else {
+                    audit.redelivered(request, request.full(topic), request.text("consumerGroup"));
+                    var fields = Map.of("consumerGroup", member.group, "brokerName", tools.brokerName());
+                    forward(request, member, fields, searches.encode(request, topic, found.get(0)));
+                }
+            });
+        });
+    }
+
+    private void checkManages(RemotingRequest request, String action) {
+        String group = request.text("consumerGroup");
+        if (!keys.mayManage(request.user, group)) {
+            String why = "user '" + request.user + "' lacks the permission to manage group:" + group;
+            throw audit.denied(request, action, "group:" + group, why);
+        }
+    }
+
+    /** Finds a consumer by its ID in the client list, or by its own client ID. */
+    private void find(RemotingRequest request, Consumer<Member> answer) {
+        String group = request.text("consumerGroup");
+        String id = request.text("clientId");
+        List<String> ids = List.of(id, RemotingClientSessions.clientId(id, group));
+        if (group.isEmpty()) {
+            throw RemotingResponseCode.illegal("the field consumerGroup is empty");
+        }
+        list(request, group, client -> ids.contains(client.getClientId()), living -> {
+            String why = "no remoting consumer " + id + " of the group " + group + " is connected here";
+            var members = living.stream().flatMap(client -> member(client).stream());
+            answer.accept(members.findFirst()
+                    .orElseThrow(
+                            () -> new RemotingResponseCode.RejectedException(RemotingResponseCode.NOT_ONLINE, why)));
+        });
+    }
+
+    private Optional<Member> member(ClientInfo client) {
+        return clients.byName.values().stream()
+                .filter(sessions ->
+                        client.getUser().isEmpty() || client.getUser().equals(sessions.user()))
+                .flatMap(sessions ->
+                        sessions.groupOf(client.getClientId()).stream().map(group -> new Member(sessions, group)))
+                .findFirst();
+    }
+
+    private static void forward(RemotingRequest request, Member member, Map<String, String> fields, ByteString body) {
+        if (!member.sessions.connection.isWritable()) {
+            request.respond(RemotingResponseCode.BUSY, "the consumer has not read earlier responses, try again");
+            return;
+        }
+        member.sessions.connection.sendRequest(request.frame.code(), fields, body, answer -> {
+            request.charge(answer.body().size());
+            request.respond(answer.code(), answer.remark(), Map.of(), answer.body());
+        });
+    }
+}

@@ -1,0 +1,261 @@
+package io.argosy.broker.protocol.remoting;
+
+import com.google.protobuf.MessageLite;
+import io.argosy.proto.v1.AdminGrpc;
+import io.argosy.proto.v1.DescribeGroupRequest;
+import io.argosy.proto.v1.DescribeGroupResponse;
+import io.argosy.proto.v1.DescribeTopicRequest;
+import io.argosy.proto.v1.DescribeTopicResponse;
+import io.argosy.proto.v1.ListGroupsRequest;
+import io.argosy.proto.v1.ListGroupsResponse;
+import io.argosy.proto.v1.ListTopicsRequest;
+import io.argosy.proto.v1.ListTopicsResponse;
+import io.argosy.proto.v1.PausedGroup;
+import io.argosy.proto.v1.QueueInfo;
+import io.argosy.proto.v1.TopicInfo;
+import io.argosy.proto.v1.TopicType;
+import io.argosy.server.remoting.RemotingJson;
+import io.argosy.server.remoting.RemotingRequest;
+import io.argosy.server.remoting.RemotingResponseCode;
+import io.argosy.server.session.ClientSettingsPolicy;
+import io.argosy.wire.name.ResourceNames;
+import io.argosy.wire.route.RouteSource;
+import io.argosy.wire.route.RouteSource.BrokerGroup;
+import io.grpc.MethodDescriptor;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.function.ToIntFunction;
+import java.util.stream.Collectors;
+
+/**
+ * Handles the queries of {@code mqadmin} and the dashboard about topics and consumer groups. It calls the admin
+ * service, which checks the user's permissions.
+ */
+record AdminQueryHandler(RouteSource routes, ToIntFunction<String> attempts, InstantSource clock) {
+
+    /** The attribute of a topic that names its type. */
+    static final String TYPE = "message.type";
+
+    private static final Duration TIMEOUT = Duration.ofSeconds(5);
+
+    private static final String VERSION = "{\"counter\":0,\"stateVersion\":0,\"timestamp\":0}";
+
+    // ---- topics ----
+
+    /** Responds with all topic names, plus a retry topic for each consumer group, by which tools find the groups. */
+    void topics(RemotingRequest request) {
+        listAll(request, false, (topics, groups) -> {
+            TreeSet<String> names = new TreeSet<>();
+            topics.getTopicsList().forEach(topic -> names.add(topic.getName()));
+            groups.getGroupsList().forEach(group -> names.add(ResourceNames.RETRY_PREFIX + group));
+            request.done("{\"topicList\":" + RemotingJson.array(names) + "}");
+        });
+    }
+
+    void topicSettings(RemotingRequest request) {
+        listTopics(request, false, topics -> {
+            String table = RemotingJson.join(
+                    topics.getTopicsList(), each -> RemotingJson.quoted(each.getName()) + ':' + settings(each));
+            request.done("{\"dataVersion\":" + VERSION + ",\"topicConfigTable\":{" + table + "}}");
+        });
+    }
+
+    void settingsOfTopic(RemotingRequest request) {
+        describeTopic(request, request.text("topic"), answer -> request.done(settings(answer.getTopic())));
+    }
+
+    /** Returns the settings of a topic as JSON. The dashboard sends all of them back when one is changed. */
+    private static String settings(TopicInfo topic) {
+        int permission = switch (topic.getPermission()) {
+            case TOPIC_PERMISSION_NONE -> 0;
+            case TOPIC_PERMISSION_WRITE -> 2;
+            case TOPIC_PERMISSION_READ -> 4;
+            case TOPIC_PERMISSION_READ_WRITE, TOPIC_PERMISSION_UNSPECIFIED, UNRECOGNIZED -> 6;
+        };
+        return "{\"attributes\":{" + RemotingJson.quoted(TYPE) + ':'
+                + RemotingJson.quoted(topic.getType() == TopicType.TOPIC_TYPE_FIFO ? "FIFO" : "NORMAL")
+                + "},\"order\":false,\"perm\":" + permission + ",\"readQueueNums\":" + topic.getQueueCount()
+                + ",\"topicFilterType\":\"SINGLE_TAG\",\"topicName\":" + RemotingJson.quoted(topic.getName())
+                + ",\"topicSysFlag\":0,\"writeQueueNums\":" + topic.getQueueCount() + '}';
+    }
+
+    /** Responds with the minimum and maximum offset of each queue of a topic. */
+    void topicState(RemotingRequest request) {
+        String topic = request.text("topic");
+        describeTopic(request, topic, answer -> {
+            List<String> queues = new ArrayList<>();
+            for (QueueInfo queue : answer.getQueuesList()) {
+                long newest =
+                        answer.hasNewestMessageAgeMillis() ? clock.millis() - answer.getNewestMessageAgeMillis() : 0;
+                queues.add(queue(topic, queue.getQueueId()) + ":{\"lastUpdateTimestamp\":"
+                        + (queue.getMaxOffset() > queue.getMinOffset() ? newest : 0) + ",\"maxOffset\":"
+                        + queue.getMaxOffset() + ",\"minOffset\":" + queue.getMinOffset() + '}');
+            }
+            request.done("{\"offsetTable\":{" + String.join(",", queues) + "}}");
+        });
+    }
+
+    void groupsOfTopic(RemotingRequest request) {
+        describeTopic(request, request.text("topic"), answer -> {
+            request.done("{\"groupList\":" + RemotingJson.array(answer.getConsumerGroupsList()) + "}");
+        });
+    }
+
+    // ---- consumer groups ----
+
+    void groupSettings(RemotingRequest request) {
+        listGroups(request, false, groups -> {
+            Set<String> paused =
+                    groups.getPausedList().stream().map(PausedGroup::getName).collect(Collectors.toSet());
+            Function<String, String> entry = name -> RemotingJson.quoted(name)
+                    + ':'
+                    + groupSettings(name, attempts.applyAsInt(name), paused.contains(name));
+            String table = RemotingJson.join(groups.getGroupsList(), entry);
+            request.done("{\"dataVersion\":" + VERSION + ",\"subscriptionGroupTable\":{" + table + "}}");
+        });
+    }
+
+    /** Responds with the settings of a consumer group, or with the defaults if it does not exist yet. */
+    void settingsOfGroup(RemotingRequest request) {
+        String name = request.find("group").orElseGet(() -> request.text("groupName"));
+        describeGroup(request, name, group -> {
+            var settings = group.getSettings();
+            int attemptsMax =
+                    group.hasSettings() ? settings.getAttempts() : ClientSettingsPolicy.DEFAULT.deliveryAttempts();
+            request.done(groupSettings(name, attemptsMax, settings.getPausedUntilMillis() > clock.millis()));
+        });
+    }
+
+    /** Returns the settings of a consumer group as JSON. The dashboard sends all of them back when one is changed. */
+    private static String groupSettings(String name, int attempts, boolean isPaused) {
+        return "{\"brokerId\":0,\"consumeBroadcastEnable\":true,\"consumeEnable\":" + !isPaused
+                + ",\"consumeFromMinEnable\":true,\"groupName\":" + RemotingJson.quoted(name)
+                + ",\"notifyConsumerIdsChangedEnable\":true,\"retryMaxTimes\":" + (attempts - 1)
+                + ",\"retryQueueNums\":1,\"whichBrokerWhenConsumeSlowly\":1}";
+    }
+
+    void topicsOfGroup(RemotingRequest request) {
+        describeGroup(request, request.text("group"), group -> {
+            TreeSet<String> topics = new TreeSet<>();
+            group.getQueuesList().forEach(queue -> topics.add(queue.getTopic()));
+            request.done("{\"topicList\":" + RemotingJson.array(topics) + "}");
+        });
+    }
+
+    // ---- shared calls ----
+
+    static void describeTopic(RemotingRequest request, String topic, Consumer<DescribeTopicResponse> answer) {
+        var query = DescribeTopicRequest.newBuilder().setName(topic).setWithUse(true);
+        callAdmin(request, AdminGrpc.getDescribeTopicMethod(), query.build(), described -> {
+            if (described.hasTopic()) {
+                answer.accept(described);
+            } else {
+                request.respond(
+                        RemotingResponseCode.NO_TOPIC, described.getStatus().getMessage());
+            }
+        });
+    }
+
+    /** @param answer receives an empty response if the group does not exist */
+    static void describeGroup(RemotingRequest request, String group, Consumer<DescribeGroupResponse> answer) {
+        var query = DescribeGroupRequest.newBuilder().setName(group).build();
+        callAdmin(request, AdminGrpc.getDescribeGroupMethod(), query, answer);
+    }
+
+    /** Lists all topics and then all consumer groups. */
+    static void listAll(
+            RemotingRequest request, boolean figures, BiConsumer<ListTopicsResponse, ListGroupsResponse> answer) {
+        listTopics(request, figures, topics -> listGroups(request, figures, groups -> answer.accept(topics, groups)));
+    }
+
+    /** Fetches and merges all pages of the topic list, because tools do not support paging. */
+    private static void listTopics(RemotingRequest request, boolean figures, Consumer<ListTopicsResponse> answer) {
+        var query = ListTopicsRequest.newBuilder().setFigures(figures);
+        var all = ListTopicsResponse.newBuilder();
+        callPaged(request, AdminGrpc.getListTopicsMethod(), query::build, () -> answer.accept(all.build()), page -> {
+            all.mergeFrom(page);
+            page.getTopicsList().forEach(topic -> query.setAfter(topic.getName()));
+            return page.getMore();
+        });
+    }
+
+    /** Fetches and merges all pages of the consumer group list. */
+    private static void listGroups(RemotingRequest request, boolean figures, Consumer<ListGroupsResponse> answer) {
+        var query = ListGroupsRequest.newBuilder().setFigures(figures);
+        var all = ListGroupsResponse.newBuilder();
+        callPaged(request, AdminGrpc.getListGroupsMethod(), query::build, () -> answer.accept(all.build()), page -> {
+            all.mergeFrom(page);
+            page.getGroupsList().forEach(query::setAfter);
+            return page.getMore();
+        });
+    }
+
+    /**
+     * Calls a paged method of the admin service until the last page has arrived.
+     *
+     * @param onPage consumes a page, advances the query past it, and returns whether another page follows
+     */
+    static <Q extends MessageLite, A> void callPaged(
+            RemotingRequest request,
+            MethodDescriptor<Q, A> method,
+            Supplier<Q> query,
+            Runnable onEnd,
+            Predicate<A> onPage) {
+        callAdmin(request, method, query.get(), page -> {
+            if (onPage.test(page)) {
+                callPaged(request, method, query, onEnd, onPage);
+            } else {
+                onEnd.run();
+            }
+        });
+    }
+
+    /** Calls a method of the admin service as the user of the request. */
+    static <Q extends MessageLite, A> void callAdmin(
+            RemotingRequest request, MethodDescriptor<Q, A> method, Q question, Consumer<A> answer) {
+        request.call(method, request.clientId("tools"), question, TIMEOUT, answer);
+    }
+
+    // ---- text ----
+
+    /** Returns offsets by queue in the JSON form that clients and tools parse. */
+    String offsetTable(String topic, Map<Integer, Long> offsets) {
+        String table =
+                RemotingJson.join(offsets.entrySet(), place -> queue(topic, place.getKey()) + ':' + place.getValue());
+        return "{\"offsetTable\":{" + table + "}}";
+    }
+
+    /** Returns the same offsets as strict JSON with a list, the only form that the C++ client parses. */
+    String offsetList(String topic, Map<Integer, Long> offsets) {
+        return offsets.entrySet().stream()
+                .map(offset ->
+                        "{\"brokerName\":" + RemotingJson.quoted(brokerName()) + ",\"offset\":" + offset.getValue()
+                                + ",\"queueId\":" + offset.getKey() + ",\"topic\":" + RemotingJson.quoted(topic) + '}')
+                .collect(Collectors.joining(",", "{\"offsetTable\":[", "]}"));
+    }
+
+    String queue(String topic, int queueId) {
+        return queue(brokerName(), topic, queueId);
+    }
+
+    /** Returns RocketMQ's {@code MessageQueue} as JSON. */
+    static String queue(String broker, String topic, long queueId) {
+        return "{\"brokerName\":" + RemotingJson.quoted(broker) + ",\"queueId\":" + queueId + ",\"topic\":"
+                + RemotingJson.quoted(topic) + '}';
+    }
+
+    /** Returns the broker name under which clients read the queues of this replica. */
+    String brokerName() {
+        return routes.ownGroups().stream().findFirst().map(BrokerGroup::name).orElse("");
+    }
+}

@@ -1,0 +1,210 @@
+package io.argosy.broker.protocol.remoting;
+
+import io.argosy.proto.v1.AdminGrpc;
+import io.argosy.proto.v1.DescribeReplicaRequest;
+import io.argosy.proto.v1.DescribeReplicaResponse;
+import io.argosy.proto.v1.FlushMode;
+import io.argosy.proto.v1.GroupFigures;
+import io.argosy.proto.v1.GroupQueueInfo;
+import io.argosy.proto.v1.QueueInfo;
+import io.argosy.proto.v1.TopicFigures;
+import io.argosy.server.remoting.RemotingJson;
+import io.argosy.server.remoting.RemotingRequest;
+import io.argosy.server.remoting.RemotingResponseCode;
+import io.argosy.server.remoting.RemotingRouteHandler;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.time.ZoneId;
+import java.time.ZonedDateTime;
+import java.time.temporal.ChronoUnit;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.ToLongFunction;
+
+/**
+ * Handles the requests of {@code mqadmin} and the dashboard for the statistics of a replica, topic or consumer group.
+ * Only the leader counts messages, because tools query each broker name of a route and add up the responses.
+ */
+final class AdminStatisticsHandler {
+
+    private final AdminQueryHandler tools;
+    private final BooleanSupplier leads;
+    private final InstantSource clock;
+    private final MessageRateTracker rates = new MessageRateTracker();
+
+    AdminStatisticsHandler(AdminQueryHandler tools, BooleanSupplier leads, InstantSource clock) {
+        this.tools = tools;
+        this.leads = leads;
+        this.clock = clock;
+    }
+
+    private MessageRateTracker.CounterHistory sample(String name, long count) {
+        // A follower reports 0, and starts to count when it becomes the leader.
+        return leads.getAsBoolean()
+                ? rates.sample(name, count, clock.millis())
+                : new MessageRateTracker().sample(name, 0, clock.millis());
+    }
+
+    // ---- replicas ----
+
+    /** Responds with the configuration of this replica in the format of a properties file. */
+    void configuration(RemotingRequest request) {
+        describeReplica(
+                request,
+                state -> request.done(String.join(
+                        "\n",
+                        "brokerClusterName=" + RemotingRouteHandler.CLUSTER,
+                        "brokerName=" + state.getGroupName(),
+                        "brokerId=" + state.getReplicaId(),
+                        "brokerRole=" + state.getRole(),
+                        "flushDiskType=" + (state.getFlush() == FlushMode.FLUSH_MODE_ASYNC ? "ASYNC" : "SYNC")
+                                + "_FLUSH")));
+    }
+
+    void replica(RemotingRequest request) {
+        describeReplica(request, state -> {
+            if (!leads.getAsBoolean()) {
+                replica(request, state, 0, 0);
+                return;
+            }
+            AdminQueryHandler.listAll(request, true, (topics, groups) -> {
+                long written = sum(topics.getFiguresList(), TopicFigures::getWritten);
+                replica(request, state, written, sum(groups.getFiguresList(), GroupFigures::getDone));
+            });
+        });
+    }
+
+    private void replica(RemotingRequest request, DescribeReplicaResponse state, long written, long done) {
+        Map<String, String> table = new LinkedHashMap<>();
+        table.put("brokerVersionDesc", "argosy-" + state.getVersion());
+        table.put("role", state.getRole());
+        // The totals are kept per user, because they include only the topics and groups that the user may see.
+        traffic(table, sample("in " + request.user, written), "msgPutTotal", "putTps");
+        MessageRateTracker.CounterHistory consumed = sample("out " + request.user, done);
+        traffic(table, consumed, "msgGetTotal", "getTotalTps", "getTransferredTps", "getTransferedTps");
+        // Tools require these entries, although Argosy has no such queues and no such lock.
+        for (String number : List.of(
+                "sendThreadPoolQueueSize",
+                "pullThreadPoolQueueSize",
+                "sendThreadPoolQueueHeadWaitTimeMills",
+                "pullThreadPoolQueueHeadWaitTimeMills",
+                "pageCacheLockTimeMills")) {
+            table.put(number, "0");
+        }
+        table.put("earliestMessageTimeStamp", "");
+        double used = state.getDiskBytes() == 0 ? 0 : 1 - (double) state.getDiskFreeBytes() / state.getDiskBytes();
+        table.put("commitLogDiskRatio", String.format(Locale.ROOT, "%.4f", used));
+        String entries = RemotingJson.join(
+                table.entrySet(), e -> RemotingJson.quoted(e.getKey()) + ':' + RemotingJson.quoted(e.getValue()));
+        request.done("{\"table\":{" + entries + "}}");
+    }
+
+    private void traffic(
+            Map<String, String> table, MessageRateTracker.CounterHistory count, String total, String... rateNames) {
+        String rate = decimal(count.perSecond());
+        for (String name : rateNames) {
+            table.put(name, rate + ' ' + rate + ' ' + rate); // Tools expect the rates of three time spans.
+        }
+        ZonedDateTime midnight = clock.instant().atZone(ZoneId.systemDefault()).truncatedTo(ChronoUnit.DAYS);
+        table.put(total + "YesterdayMorning", at(count, midnight.minusDays(1)));
+        table.put(total + "TodayMorning", at(count, midnight));
+        table.put(total + "TodayNow", Long.toString(count.now()));
+    }
+
+    private static String at(MessageRateTracker.CounterHistory count, ZonedDateTime time) {
+        return Long.toString(count.at(time.toInstant().toEpochMilli()));
+    }
+
+    private static void describeReplica(RemotingRequest request, Consumer<DescribeReplicaResponse> answer) {
+        AdminQueryHandler.callAdmin(
+                request, AdminGrpc.getDescribeReplicaMethod(), DescribeReplicaRequest.getDefaultInstance(), answer);
+    }
+
+    // ---- topics and groups ----
+
+    /** Responds with the rate at which a topic receives messages, or a consumer group processes them. */
+    void rate(RemotingRequest request) {
+        String key = request.text("statsKey");
+        int at = key.indexOf('@');
+        String kind = request.text("statsName");
+        if (kind.equals("TOPIC_PUT_NUMS")) {
+            AdminQueryHandler.describeTopic(request, key, topic -> {
+                rate(request, sample("topic " + key, sum(topic.getQueuesList(), QueueInfo::getMaxOffset)));
+            });
+        } else if (kind.equals("GROUP_GET_NUMS") && at > 0) {
+            String topic = key.substring(0, at);
+            String group = key.substring(at + 1);
+            queues(request, group, topic, queues -> rate(request, done(group, topic, queues)));
+        } else {
+            request.respond(
+                    RemotingResponseCode.ERROR, "Argosy does not count " + kind + " for tools: see its metrics");
+        }
+    }
+
+    private void rate(RemotingRequest request, MessageRateTracker.CounterHistory count) {
+        double perSecond = count.perSecond();
+        request.done("{\"statsMinute\":" + item(Math.round(perSecond * 60), perSecond) + ",\"statsHour\":"
+                + item(count, Duration.ofHours(1)) + ",\"statsDay\":" + item(count, Duration.ofDays(1)) + '}');
+    }
+
+    private String item(MessageRateTracker.CounterHistory count, Duration span) {
+        long sum = count.now() - count.at(clock.millis() - span.toMillis());
+        return item(sum, (double) sum / span.toSeconds());
+    }
+
+    private static String item(long sum, double perSecond) {
+        return "{\"avgpt\":0.0,\"sum\":" + sum + ",\"tps\":" + decimal(perSecond) + '}';
+    }
+
+    /** Responds with the offsets of a consumer group in each queue. */
+    void progress(RemotingRequest request) {
+        String group = request.text("consumerGroup");
+        String topic = request.textOr("topic", "");
+        queues(request, group, topic, queues -> {
+            String rate = decimal(done(group, topic, queues).perSecond());
+            request.done("{\"consumeTps\":" + rate + ",\"offsetTable\":{" + RemotingJson.join(queues, this::progress)
+                    + "}}");
+        });
+    }
+
+    private String progress(GroupQueueInfo queue) {
+        // Tools show the difference from the consumer offset as messages in flight.
+        long pulled = Math.max(queue.getPulledOffset(), done(queue) + queue.getInFlight());
+        return tools.queue(queue.getTopic(), queue.getQueueId()) + ":{\"brokerOffset\":" + queue.getMaxOffset()
+                + ",\"consumerOffset\":" + done(queue) + ",\"lastTimestamp\":" + queue.getLastConsumedMillis()
+                + ",\"pullOffset\":" + Math.min(pulled, queue.getMaxOffset()) + '}';
+    }
+
+    /** @param topic empty for all topics of the group */
+    private static void queues(
+            RemotingRequest request, String group, String topic, Consumer<List<GroupQueueInfo>> answer) {
+        AdminQueryHandler.describeGroup(
+                request,
+                group,
+                described -> answer.accept(described.getQueuesList().stream()
+                        .filter(queue -> topic.isEmpty() || topic.equals(queue.getTopic()))
+                        .toList()));
+    }
+
+    private MessageRateTracker.CounterHistory done(String group, String topic, List<GroupQueueInfo> queues) {
+        // Unknown names share one entry, so that they cannot evict the entries of existing groups.
+        return sample(
+                queues.isEmpty() ? "" : "group " + group + ' ' + topic, sum(queues, AdminStatisticsHandler::done));
+    }
+
+    private static long done(GroupQueueInfo queue) {
+        return queue.getMaxOffset() - queue.getLag();
+    }
+
+    private static <T> long sum(List<T> items, ToLongFunction<T> value) {
+        return items.stream().mapToLong(value).sum();
+    }
+
+    private static String decimal(double number) {
+        return String.format(Locale.ROOT, "%.2f", number);
+    }
+}

@@ -1,0 +1,67 @@
+package io.argosy.broker.protocol.remoting;
+
+import com.github.luben.zstd.ZstdInputStream;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.Optional;
+import java.util.zip.GZIPInputStream;
+import java.util.zip.InflaterInputStream;
+import net.jpountz.lz4.LZ4FrameInputStream;
+
+/**
+ * Decompresses message bodies. The body of a remoting producer is stored uncompressed, so that all kinds of clients can
+ * read it.
+ */
+final class BodyDecompressor {
+
+    /** The system flag of a compressed body. */
+    static final int COMPRESSED = 1;
+
+    private static final int CODEC_SHIFT = 8;
+    private static final int CODEC_MASK = 7;
+    private static final int LZ4 = 1;
+    private static final int ZSTD = 2;
+
+    /**
+     * The maximum decompressed size of a body that a gRPC client compressed. These clients check the size before they
+     * compress.
+     */
+    static final int INFLATED_BYTES_MAX = 16 << 20;
+
+    private BodyDecompressor() {}
+
+    /**
+     * Decompresses the body of a message that a remoting client sent.
+     *
+     * @return at most one byte more than {@code bytesMax}
+     * @throws IOException if the body is corrupt
+     */
+    static ByteString decompress(ByteString body, int systemFlag, int bytesMax) throws IOException {
+        int codec = systemFlag >>> CODEC_SHIFT & CODEC_MASK;
+        try (InputStream in = switch (codec) {
+            case LZ4 -> new LZ4FrameInputStream(body.newInput());
+            case ZSTD -> new ZstdInputStream(body.newInput());
+            default -> new InflaterInputStream(body.newInput());
+        }) {
+            return UnsafeByteOperations.unsafeWrap(in.readNBytes(bytesMax + 1));
+        } catch (RuntimeException e) {
+            throw new IOException(e.getMessage(), e); // The LZ4 library reports an invalid frame header in this way.
+        }
+    }
+
+    /**
+     * Decompresses the gzip body of a message that a gRPC client sent.
+     *
+     * @param bytesMax the maximum size; the result has one more byte if the body is larger
+     * @return empty if the body is corrupt
+     */
+    static Optional<ByteString> gunzip(ByteString body, int bytesMax) {
+        try (InputStream in = new GZIPInputStream(body.newInput())) {
+            return Optional.of(UnsafeByteOperations.unsafeWrap(in.readNBytes(bytesMax + 1)));
+        } catch (IOException e) {
+            return Optional.empty(); // The consumer gets the body as it was sent.
+        }
+    }
+}

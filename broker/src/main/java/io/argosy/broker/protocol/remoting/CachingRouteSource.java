@@ -1,0 +1,47 @@
+package io.argosy.broker.protocol.remoting;
+
+import io.argosy.wire.route.RouteSource;
+import java.time.InstantSource;
+import java.util.List;
+
+/**
+ * Routes whose {@link #ownGroups} may be a few milliseconds old. Every message ID that a remoting client gets names the
+ * leader's address, and describing the broker group for each ID would cost more than storing the message. Any thread.
+ */
+final class CachingRouteSource implements RouteSource {
+
+    static final long AGE_MILLIS_MAX = 10;
+
+    private record Cached(List<BrokerGroup> groups, long atMillis) {}
+
+    private final RouteSource source;
+    private final InstantSource clock;
+    private volatile Cached cached = new Cached(List.of(), 0);
+
+    CachingRouteSource(RouteSource source, InstantSource clock) {
+        this.source = source;
+        this.clock = clock;
+    }
+
+    @Override
+    public List<BrokerGroup> ownGroups() {
+        Cached known = cached;
+        long nowMillis = clock.millis();
+        // The age is negative after the clock was set back.
+        if (known.groups.isEmpty() || Math.abs(nowMillis - known.atMillis) > AGE_MILLIS_MAX) {
+            known = new Cached(source.ownGroups(), nowMillis);
+            cached = known;
+        }
+        return known.groups;
+    }
+
+    @Override
+    public List<BrokerGroup> groups() {
+        return source.groups();
+    }
+
+    @Override
+    public List<TopicQueues> places(String topic) {
+        return source.places(topic);
+    }
+}

@@ -1,0 +1,56 @@
+package io.argosy.broker.protocol.remoting;
+
+import io.argosy.proto.v1.ConsumerMode;
+import io.argosy.server.remoting.RemotingJson;
+import java.util.List;
+
+/** Converts a consumer's message model, type and starting position from heartbeats, and to the JSON of admin tools. */
+final class ConsumerModeCodec {
+
+    // Java and Go clients send the names. The C++ client sends positions in these lists.
+    private static final List<String> MODELS = List.of("BROADCASTING", "CLUSTERING");
+    private static final List<String> TYPES = List.of("CONSUME_ACTIVELY", "CONSUME_PASSIVELY");
+    private static final List<String> START_POSITIONS = List.of(
+            "CONSUME_FROM_LAST_OFFSET",
+            "CONSUME_FROM_LAST_OFFSET_AND_FROM_MIN_WHEN_BOOT_FIRST",
+            "CONSUME_FROM_MIN_OFFSET",
+            "CONSUME_FROM_MAX_OFFSET",
+            "CONSUME_FROM_FIRST_OFFSET",
+            "CONSUME_FROM_TIMESTAMP");
+
+    private ConsumerModeCodec() {}
+
+    /** @param consumer an element of a heartbeat's {@code consumerDataSet} */
+    static ConsumerMode parse(RemotingJson consumer) {
+        return ConsumerMode.newBuilder()
+                .setBroadcasting(constant(consumer, "messageModel", MODELS).equals(MODELS.get(0)))
+                .setPulling(constant(consumer, "consumeType", TYPES).equals(TYPES.get(0)))
+                .setStartPosition(constant(consumer, "consumeFromWhere", START_POSITIONS))
+                .build();
+    }
+
+    /** Returns whether the consumer starts at the maximum offset of a queue in which it has no offset. */
+    static boolean startsAtEnd(ConsumerMode mode) {
+        // Clients treat the three deprecated positions like CONSUME_FROM_LAST_OFFSET.
+        return START_POSITIONS.subList(0, 4).contains(mode.getStartPosition());
+    }
+
+    /** Returns an empty string for a missing or unknown value. */
+    private static String constant(RemotingJson consumer, String field, List<String> names) {
+        String value = consumer.text(field).orElse("");
+        for (int i = 0; i < names.size(); i++) {
+            if (value.equalsIgnoreCase(names.get(i)) || value.equals(Integer.toString(i))) {
+                return names.get(i);
+            }
+        }
+        return "";
+    }
+
+    /** Returns three members of a JSON object. Tools require all of them, so an unknown one has RocketMQ's default. */
+    static String json(ConsumerMode mode) {
+        String start = mode.getStartPosition().isEmpty() ? START_POSITIONS.get(0) : mode.getStartPosition();
+        return "\"consumeFromWhere\":" + RemotingJson.quoted(start)
+                + ",\"consumeType\":" + RemotingJson.quoted(TYPES.get(mode.getPulling() ? 0 : 1))
+                + ",\"messageModel\":" + RemotingJson.quoted(MODELS.get(mode.getBroadcasting() ? 0 : 1));
+    }
+}

@@ -1,0 +1,22 @@
+package io.argosy.broker.protocol.remoting;
+
+/**
+ * The queue and offset of a message. Encoded, it is the position of an {@link OffsetMessageIds offset ID} without a topic: 1
+ * bit for the retry topic of a consumer group, 16 for the queue, 46 for the offset.
+ */
+record MessageQueuePosition(boolean retry, int queueId, long offset) {
+
+    private static final int OFFSET_BITS = 46;
+    private static final int QUEUE_BITS = 16;
+
+    long encode() {
+        return (retry ? 1L << (OFFSET_BITS + QUEUE_BITS) : 0) | (long) queueId << OFFSET_BITS | offset;
+    }
+
+    static MessageQueuePosition decode(long number) {
+        return new MessageQueuePosition(
+                (number >>> (OFFSET_BITS + QUEUE_BITS) & 1) == 1,
+                (int) (number >>> OFFSET_BITS) & ((1 << QUEUE_BITS) - 1),
+                number & ((1L << OFFSET_BITS) - 1));
+    }
+}

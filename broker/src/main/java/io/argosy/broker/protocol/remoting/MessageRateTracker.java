@@ -1,0 +1,109 @@
+package io.argosy.broker.protocol.remoting;
+
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.LinkedHashMap;
+import java.util.Map;
+
+/**
+ * Computes rates and sums from message totals. Brokers keep only totals, but tools want rates, and the dashboard asks
+ * once a minute. Each query therefore records a sample and gets the growth since earlier samples; the first query gets
+ * 0. Thread-safe.
+ */
+final class MessageRateTracker {
+
+    /**
+     * The maximum number of counters, for topics and for groups in topics. The least recently queried one is evicted.
+     */
+    static final int COUNTS_MAX = 5000;
+
+    private static final long HOUR_MILLIS = Duration.ofHours(1).toMillis();
+
+    /** The number of hourly samples, enough to reach back to the start of yesterday. */
+    private static final int HOURS_MAX = 50;
+
+    /** The minimum interval over which a rate is computed, because tools query several times in a row. */
+    private static final long INTERVAL_MILLIS = Duration.ofSeconds(10).toMillis();
+
+    private record Sample(long millis, long count) {}
+
+    /** Guarded by itself. */
+    private final Map<String, CounterHistory> counts = new LinkedHashMap<>(16, 0.75f, true);
+
+    /** Records the current value of the named counter, and returns its history. */
+    CounterHistory sample(String name, long count, long nowMillis) {
+        Sample now = new Sample(nowMillis, count);
+        synchronized (counts) {
+            CounterHistory known = counts.get(name);
+            if (known == null || !known.append(now)) {
+                known = new CounterHistory(now);
+                counts.put(name, known);
+                if (counts.size() > COUNTS_MAX) {
+                    counts.remove(counts.keySet().iterator().next());
+                }
+            }
+            return known;
+        }
+    }
+
+    /** The history of one counter. */
+    static final class CounterHistory {
+
+        /** The first sample of each hour. */
+        private final Deque<Sample> hours = new ArrayDeque<>();
+
+        private Sample newest;
+
+        /** The sample from which the rate is computed. {@code next} replaces it when that sample is old enough. */
+        private Sample before;
+
+        private Sample next;
+
+        private CounterHistory(Sample first) {
+            hours.add(first);
+            newest = first;
+            before = first;
+            next = first;
+        }
+
+        /**
+         * Adds a sample. Returns false if the counter has decreased, because a topic was deleted or offsets were reset.
+         */
+        private synchronized boolean append(Sample now) {
+            if (now.count < newest.count) {
+                return false;
+            }
+            newest = now;
+            if (now.millis - next.millis >= INTERVAL_MILLIS) {
+                before = next;
+                next = now;
+            }
+            if (now.millis / HOUR_MILLIS != hours.getLast().millis / HOUR_MILLIS) {
+                hours.add(now);
+                if (hours.size() > HOURS_MAX) {
+                    hours.removeFirst();
+                }
+            }
+            return true;
+        }
+
+        synchronized double perSecond() {
+            long millis = newest.millis - before.millis;
+            return millis <= 0 ? 0 : (newest.count - before.count) * 1000.0 / millis;
+        }
+
+        /** Returns the value of the first retained sample at or after the given time. */
+        synchronized long at(long millis) {
+            return hours.stream()
+                    .filter(look -> look.millis >= millis)
+                    .findFirst()
+                    .orElse(newest)
+                    .count;
+        }
+
+        synchronized long now() {
+            return newest.count;
+        }
+    }
+}

@@ -1,0 +1,158 @@
+package io.argosy.broker.protocol.remoting;
+
+import com.google.protobuf.ByteString;
+import io.argosy.broker.log.RemotingMessageProperties;
+import io.argosy.proto.v1.ClassicPart;
+import io.argosy.proto.v2.Message;
+import io.argosy.server.remoting.RemotingAccessControl;
+import io.argosy.server.remoting.RemotingProperties;
+import io.argosy.server.remoting.RemotingRequest;
+import io.argosy.server.remoting.RemotingRequestAuditor;
+import io.argosy.server.remoting.RemotingResponseCode;
+import io.argosy.server.remoting.RemotingRouteHandler;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+
+/**
+ * Handles message lookups by key, by message ID and by offset ID.
+ *
+ * @param leads whether this replica is the leader; clients query all replicas and merge the responses
+ */
+record MessageSearchHandler(
+        MessageLookupSource finder,
+        OffsetMessageIds ids,
+        BooleanSupplier leads,
+        RemotingAccessControl keys,
+        RemotingRequestAuditor audit,
+        InstantSource clock) {
+
+    private static final int MESSAGES_MAX = 64;
+
+    void search(RemotingRequest request) {
+        String topic = request.text("topic");
+        String key = request.text("key");
+        if (!leads.getAsBoolean()) {
+            request.respond(RemotingResponseCode.NOT_FOUND, "only the leader serves this request");
+            return;
+        }
+        if (!request.flag("_UNIQUE_KEY_QUERY")) {
+            find(request, topic, "", key);
+            return;
+        }
+        // Clients send this request to every broker group of the topic, so the ID must be one of that topic here.
+        Optional<OffsetMessageIds.Location> location =
+                locate(request, key).filter(at -> request.full(at.topic()).equals(request.full(topic)));
+        if (location.isEmpty()) {
+            find(request, topic, key, "");
+            return;
+        }
+        at(request, topic, location.get().place(), found -> {
+            if (found.isEmpty()) {
+                request.next(() -> find(request, topic, key, "")); // It may be an ID that a producer generated.
+            } else {
+                answer(request, topic, found, OffsetMessageIds.Id.parse(key));
+            }
+        });
+    }
+
+    /**
+     * Returns the location that an offset ID identifies; empty if the text is not an offset ID of this broker group.
+     */
+    Optional<OffsetMessageIds.Location> locate(RemotingRequest request, String offsetId) {
+        return OffsetMessageIds.Id.parse(offsetId).flatMap(id -> ids.locate(request, id, request.textOr("topic", "")));
+    }
+
+    /** Encodes a found message for a consumer. */
+    ByteString encode(RemotingRequest request, String topic, Message message) {
+        return RemotingMessageCodec.read(
+                ResponseDecompressor.inflateOne(message), topic, ids.of(request, topic, message));
+    }
+
+    /** Responds with the message at the position of an offset ID. Clients before 5.x name no topic. */
+    void byOffsetId(RemotingRequest request) {
+        String named = request.textOr("topic", "");
+        ids.locate(request, request.number("offset"), named)
+                // The error for a missing permission would reveal the name of a topic that the client has not named.
+                .filter(at -> at.topic().equals(named) || keys.mayRead(request.user, request.full(at.topic())))
+                .ifPresentOrElse(
+                        at -> at(request, at.topic(), at.place(), found -> answer(request, at.topic(), found)),
+                        () -> answer(request, named, List.of()));
+    }
+
+    private String readable(RemotingRequest request, String topic) {
+        String full = request.full(topic);
+        if (!keys.mayRead(request.user, full)) {
+            String why = "user '" + request.user + "' lacks the permission to subscribe topic:" + full;
+            throw audit.denied(request, "find messages", "topic:" + full, why);
+        }
+        return full;
+    }
+
+    private MessageLookupSource finderOf(RemotingRequest request) {
+        return finder.forCaller(request.user, request.address());
+    }
+
+    private Consumer<List<Message>> audited(RemotingRequest request, String topic, Consumer<List<Message>> answer) {
+        return found -> {
+            if (!found.isEmpty()) {
+                audit.read(request, request.full(topic));
+            }
+            answer.accept(found);
+        };
+    }
+
+    private void find(RemotingRequest request, String topic, String id, String key) {
+        String full = readable(request, topic);
+        int max = (int) Math.max(1, Math.min(MESSAGES_MAX, request.numberOr("maxNum", MESSAGES_MAX)));
+        long to = Math.min(request.numberOr("endTimestamp", Long.MAX_VALUE), clock.millis() + 1000);
+        long from = Math.max(0, request.numberOr("beginTimestamp", 0));
+        var query = new MessageLookupSource.Query(full, id, key, from, to, max);
+        finderOf(request).find(query, audited(request, topic, found -> answer(request, topic, found)), request::fail);
+    }
+
+    /** @param answer receives one message or none, on any thread */
+    void at(RemotingRequest request, String topic, MessageQueuePosition place, Consumer<List<Message>> answer) {
+        String full = readable(request, topic);
+        finderOf(request).at(full, place.queueId(), place.offset(), audited(request, topic, answer), request::fail);
+    }
+
+    private void answer(RemotingRequest request, String topic, List<Message> messages) {
+        answer(request, topic, messages, Optional.empty());
+    }
+
+    /**
+     * @param asked the offset ID that was searched for. Clients discard a result with another message ID, and use the
+     *     offset ID as the message ID only if the producer's is missing.
+     */
+    private void answer(
+            RemotingRequest request, String topic, List<Message> messages, Optional<OffsetMessageIds.Id> asked) {
+        if (messages.isEmpty()) {
+            request.respond(RemotingResponseCode.NOT_FOUND, "no such message is stored");
+            return;
+        }
+        List<ByteString> read = new ArrayList<>();
+        ResponseDecompressor bodies = new ResponseDecompressor(request);
+        long bytes = 0;
+        for (Message found : messages) {
+            Message message =
+                    bodies.decompress(found).orElse(found); // A body that does not fit is returned compressed.
+            ClassicPart own = RemotingMessageProperties.of(message);
+            Map<String, String> properties =
+                    RemotingMessageCodec.properties(message, own, RemotingRouteHandler.CLUSTER);
+            if (asked.isPresent()) {
+                properties.remove(RemotingProperties.ID);
+            }
+            OffsetMessageIds.Id id = asked.orElseGet(() -> ids.of(request, topic, message));
+            read.add(RemotingMessageCodec.read(message, topic, properties, 0, own, id));
+            bytes += found.getSerializedSize();
+        }
+        request.charge(bytes);
+        var fields = Map.of("indexLastUpdateTimestamp", "0", "indexLastUpdatePhyoffset", "0");
+        request.respond(RemotingResponseCode.SUCCESS, "", fields, ByteString.copyFrom(read));
+    }
+}

@@ -1,0 +1,192 @@
+package io.argosy.broker.protocol.remoting;
+
+import com.google.protobuf.ByteString;
+import io.argosy.broker.api.Publisher.MessageResult;
+import io.argosy.broker.leader.remoting.TopicNumbers;
+import io.argosy.proto.v2.Message;
+import io.argosy.proto.v2.SystemProperties;
+import io.argosy.server.remoting.ClientLanguages;
+import io.argosy.server.remoting.EndTransactionHandler;
+import io.argosy.server.remoting.RemotingConnection;
+import io.argosy.server.remoting.RemotingRequest;
+import io.argosy.wire.batch.RecallHandles;
+import io.argosy.wire.name.Namespaces;
+import java.net.InetSocketAddress;
+import java.util.HexFormat;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+
+/**
+ * Offset message IDs: the {@link StoreHostResolver} (16 hex digits, or 40 with IPv6) and a position (16). Clients treat the
+ * position as an offset in the commit log, and return it to identify a message (docs/adr/0029). It has one of three layouts:
+ *
+ * <pre>
+ * bit 62   bits 46 to 61     bits 0 to 45
+ * 1        topic number      queue (10), offset (36)   a message in a queue
+ * 1        1111, then the ticket (58)                  a delayed or half message, which has no offset yet
+ * 0 or 1   queue             offset                    a {@link MessageQueuePosition}, without a topic
+ * </pre>
+ *
+ * The third layout is for numbers that do not fit the first, and is that of earlier versions. It sets bit 62 only for a
+ * retry topic, where clients know only queue 0, so the layouts do not overlap. Any thread.
+ */
+record OffsetMessageIds(TopicNumbers topics, StoreHostResolver storeHost) {
+
+    private static final Pattern TEXT = Pattern.compile("\\p{XDigit}{32}|\\p{XDigit}{56}");
+    private static final int POSITION_DIGITS = 16;
+    private static final HexFormat HEX = HexFormat.of().withUpperCase();
+
+    private static final int OFFSET_BITS = 36;
+    private static final int QUEUE_BITS = 10;
+    private static final int TOPIC_SHIFT = QUEUE_BITS + OFFSET_BITS;
+    private static final long WITH_TOPIC = 1L << 62;
+
+    /** An offset ID: the store host and the position. */
+    record Id(HostAddress host, long position) {
+
+        /** Parses an offset ID; empty if the text has another form. A producer-generated ID may also parse. */
+        static Optional<Id> parse(String text) {
+            if (!TEXT.matcher(text).matches()) {
+                return Optional.empty();
+            }
+            int hostDigits = text.length() - POSITION_DIGITS;
+            return Optional.of(new Id(
+                    new HostAddress(ByteString.copyFrom(HEX.parseHex(text, 0, hostDigits))),
+                    HexFormat.fromHexDigitsToLong(text, hostDigits, text.length())));
+        }
+
+        String text() {
+            return HEX.formatHex(host.bytes().toByteArray()) + HEX.toHexDigits(position);
+        }
+    }
+
+    /**
+     * The location of a stored message.
+     *
+     * @param topic the name of the topic, as the client uses it
+     */
+    record Location(String topic, MessageQueuePosition place) {}
+
+    // ---- creating ----
+
+    private HostAddress host(RemotingRequest request) {
+        return host(
+                request.connection,
+                ClientLanguages.supportsIpv6Hosts(request.frame.language(), request.frame.version()));
+    }
+
+    /** Returns the advertised address if the client can use it, and otherwise the local address of its connection. */
+    private HostAddress host(RemotingConnection connection, boolean supportsIpv6) {
+        Predicate<HostAddress> usable = address -> supportsIpv6 || !address.isIpv6();
+        return storeHost
+                .advertised()
+                .filter(usable)
+                .or(() -> Optional.of(localHost(connection)).filter(usable))
+                .orElse(HostAddress.NONE);
+    }
+
+    private static HostAddress localHost(RemotingConnection connection) {
+        return connection.localAddress() instanceof InetSocketAddress local
+                ? HostAddress.of(local.getAddress(), local.getPort())
+                : HostAddress.NONE;
+    }
+
+    /** Returns the offset ID of a stored message. */
+    Id of(RemotingRequest request, String topic, Message message) {
+        SystemProperties system = message.getSystemProperties();
+        MessageQueuePosition place = new MessageQueuePosition(
+                RemotingMessageCodec.isRetry(topic), system.getQueueId(), system.getQueueOffset());
+        return new Id(host(request), issuedPosition(topics.numberOf(request.full(topic)), place));
+    }
+
+    /**
+     * The ID of a message that was just sent, unless it is a half message. The leader reports the topic number, because
+     * this replica may not yet know a topic that the message has created.
+     */
+    Id ofSent(RemotingRequest request, String topic, int queueId, MessageResult sent) {
+        if (sent.recallHandle().isPresent()) {
+            return ofPending(request, RecallHandles.ticket(sent.recallHandle().get()));
+        }
+        MessageQueuePosition place =
+                new MessageQueuePosition(RemotingMessageCodec.isRetry(topic), queueId, sent.offset());
+        return new Id(host(request), issuedPosition(sent.topicNumber(), place));
+    }
+
+    /** Returns the offset ID of a delayed or half message. A lookup of this ID finds nothing. */
+    Id ofPending(RemotingRequest request, long ticket) {
+        return new Id(host(request), issuedPosition(ticket));
+    }
+
+    /** The ID of a half message in a transaction status check, in a form that every client can decode. */
+    Id ofChecked(RemotingConnection producer, long ticket) {
+        return new Id(host(producer, false), issuedPosition(ticket));
+    }
+
+    /** During a rolling upgrade, a client may return the position to a replica that knows only the third layout. */
+    long issuedPosition(int topicNumber, MessageQueuePosition place) {
+        return topics.areEnabled() ? position(topicNumber, place) : place.encode();
+    }
+
+    /** Returns the position for a ticket. Older replicas expect the ticket without the marker bits. */
+    long issuedPosition(long ticket) {
+        return topics.areEnabled() ? EndTransactionHandler.pendingPosition(ticket) : ticket;
+    }
+
+    static long position(int topicNumber, MessageQueuePosition place) {
+        boolean fits = topicNumber != TopicNumbers.UNKNOWN
+                && place.queueId() >>> QUEUE_BITS == 0
+                && place.offset() >>> OFFSET_BITS == 0;
+        return fits
+                ? WITH_TOPIC
+                        | (long) topicNumber << TOPIC_SHIFT
+                        | (long) place.queueId() << OFFSET_BITS
+                        | place.offset()
+                : place.encode();
+    }
+
+    // ---- resolving ----
+
+    /** Whether the position identifies its message without the name of a topic. */
+    static boolean isComplete(long position) {
+        return position >>> TOPIC_SHIFT > WITH_TOPIC >>> TOPIC_SHIFT;
+    }
+
+    /**
+     * Returns the location that a position identifies; empty if it cannot identify a message in this broker group.
+     *
+     * @param named the topic for a position that has none; empty if the request names no topic
+     */
+    Optional<Location> locate(RemotingRequest request, long position, String named) {
+        if (!isComplete(position)) {
+            MessageQueuePosition place = MessageQueuePosition.decode(position);
+            return named.isEmpty() || place.retry() != RemotingMessageCodec.isRetry(named)
+                    ? Optional.empty()
+                    : Optional.of(new Location(named, place));
+        }
+        long topicNumber = (position - WITH_TOPIC) >>> TOPIC_SHIFT;
+        if (topicNumber > TopicNumbers.MAX) {
+            return Optional.empty();
+        }
+        String namespace = request.isolatedNamespace();
+        int queueId = (int) (position >>> OFFSET_BITS) & ((1 << QUEUE_BITS) - 1);
+        long offset = position & ((1L << OFFSET_BITS) - 1);
+        return topics.topicOf((int) topicNumber)
+                .filter(full -> request.full(full).equals(full)) // Not a topic outside the client's namespace.
+                .map(full -> new Location(
+                        Namespaces.strip(namespace, full),
+                        new MessageQueuePosition(RemotingMessageCodec.isRetry(full), queueId, offset)));
+    }
+
+    /**
+     * Returns the location that an offset ID identifies. Only the host distinguishes an offset ID without a topic from
+     * an ID that a producer generated.
+     */
+    Optional<Location> locate(RemotingRequest request, Id id, String named) {
+        boolean isOurs = isComplete(id.position)
+                || id.host.equals(HostAddress.NONE)
+                || id.host.equals(localHost(request.connection))
+                || id.host.equals(host(request));
+        return isOurs ? locate(request, id.position, named) : Optional.empty();
+    }
+}

@@ -1,0 +1,173 @@
+package io.argosy.broker.protocol.remoting;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.argosy.broker.state.pending.PendingMessage;
+import io.argosy.broker.state.pending.PendingMessageReader;
+import io.argosy.broker.state.pending.PendingMessageTable;
+import io.argosy.broker.state.store.StoreClosedException;
+import io.argosy.broker.state.topic.TopicCatalog;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.proto.v2.Message;
+import io.argosy.wire.name.Namespaces;
+import java.time.InstantSource;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Finds the remoting producer groups that have open transactions. It reads the state and the log, which every replica
+ * has, because the replica that received a half message may be gone when the transaction status is checked.
+ */
+public final class OpenTransactionScanner {
+
+    private static final Logger log = LoggerFactory.getLogger(OpenTransactionScanner.class);
+
+    /** The pause between two scans, as a multiple of the duration of the last scan. */
+    private static final int PAUSE_FACTOR = 20;
+
+    private static final long PAUSE_NANOS_MIN = TimeUnit.SECONDS.toNanos(1);
+    private static final long PAUSE_NANOS_MAX = TimeUnit.MINUTES.toNanos(1);
+
+    /** The row budget of one scan. The next scan continues where this one stopped. */
+    public static final int ROWS_MAX = 10_000;
+
+    private static final PendingMessageTable.DueTicket FIRST = new PendingMessageTable.DueTicket(0, 0);
+
+    private final long ageMillisMin;
+    private final int rowsMax;
+    private final PendingMessageTable waiting;
+    private final PendingMessageReader bodies;
+    private final TopicCatalog topics;
+    private final Supplier<Namespaces> namespaces;
+    private final Executor background;
+    private final InstantSource clock;
+    private final LongSupplier nanoClock;
+
+    private final AtomicBoolean scanning = new AtomicBoolean();
+    private volatile long nextNanos;
+    private volatile Map<String, Set<String>> open = Map.of();
+
+    // The pass in progress; only the thread that has set `looking` uses these two.
+    private final Map<String, Set<String>> foundInPass = new HashMap<>();
+    private PendingMessageTable.DueTicket next = FIRST;
+
+    /**
+     * @param background the executor that runs the scans; it may reject a task
+     * @param clock the clock for the age of half messages
+     * @param nanoClock the monotonic clock for the pause between two scans
+     * @param ageMillisMin the age at which a half message gets its first status check
+     * @param rowsMax the row budget of one scan; normally {@link #ROWS_MAX}
+     */
+    public OpenTransactionScanner(
+            PendingMessageTable waiting,
+            PendingMessageReader bodies,
+            TopicCatalog topics,
+            Supplier<Namespaces> namespaces,
+            Executor background,
+            InstantSource clock,
+            LongSupplier nanoClock,
+            long ageMillisMin,
+            int rowsMax) {
+        this.ageMillisMin = ageMillisMin;
+        this.rowsMax = rowsMax;
+        this.waiting = waiting;
+        this.bodies = bodies;
+        this.topics = topics;
+        this.namespaces = namespaces;
+        this.background = background;
+        this.clock = clock;
+        this.nanoClock = nanoClock;
+        this.nextNanos = nanoClock.getAsLong();
+    }
+
+    /**
+     * Returns the topics with transactions that are due for a status check, by {@link CombinedProducerStreams#groupOf producer group},
+     * as of the last scan. Does not block.
+     */
+    public Map<String, Set<String>> open() {
+        if (nanoClock.getAsLong() - nextNanos >= 0 && scanning.compareAndSet(false, true)) {
+            try {
+                background.execute(this::scan);
+            } catch (RejectedExecutionException busy) {
+                scanning.set(false); // The next call tries again.
+            }
+        }
+        return open;
+    }
+
+    private void scan() {
+        long beginNanos = nanoClock.getAsLong();
+        try {
+            if (continueScan(clock.millis() - ageMillisMin + 1)) {
+                open = Map.copyOf(foundInPass);
+                foundInPass.clear();
+                next = FIRST;
+            } else {
+                open = union(open, foundInPass);
+            }
+        } catch (StoreClosedException e) {
+            log.debug("transaction lookup ended by shutdown");
+        } catch (RuntimeException e) {
+            log.warn("cannot look up open transactions of remoting producers, retrying", e);
+        } finally {
+            long nowNanos = nanoClock.getAsLong();
+            nextNanos = nowNanos
+                    + Math.min(PAUSE_NANOS_MAX, Math.max(PAUSE_NANOS_MIN, PAUSE_FACTOR * (nowNanos - beginNanos)));
+            scanning.set(false);
+        }
+    }
+
+    /** Continues the pass over all half messages within the row budget; returns whether the pass is complete. */
+    private boolean continueScan(long toMillis) {
+        int[] rows = {0};
+        waiting.scanHalves(next, toMillis, due -> {
+            next = due;
+            if (++rows[0] > rowsMax) {
+                return false;
+            }
+            waiting.find(due.ticket())
+                    .filter(message -> message.state() == PendingMessage.State.HALF)
+                    .ifPresent(half -> topics.topic(half.topicId()).ifPresent(topic -> add(half, topic, foundInPass)));
+            return true;
+        });
+        return rows[0] <= rowsMax;
+    }
+
+    private static Map<String, Set<String>> union(Map<String, Set<String>> first, Map<String, Set<String>> second) {
+        Map<String, Set<String>> union = new HashMap<>();
+        for (Map<String, Set<String>> each : List.of(first, second)) {
+            each.forEach((group, names) ->
+                    union.computeIfAbsent(group, absent -> new HashSet<>()).addAll(names));
+        }
+        return Map.copyOf(union);
+    }
+
+    private void add(PendingMessage half, TopicView topic, Map<String, Set<String>> found) {
+        try {
+            Optional<PendingMessage> whole = bodies.withBytes(half).filter(PendingMessage::isPending);
+            if (whole.isEmpty()) {
+                return;
+            }
+            Message message = Message.parseFrom(whole.get().bytes());
+            String group = CombinedProducerStreams.groupOf(namespaces.get(), topic.name(), message);
+            if (!group.isEmpty()) {
+                found.computeIfAbsent(group, first -> new HashSet<>()).add(topic.name());
+            }
+        } catch (PendingMessageReader.UnreadableException e) {
+            log.debug("a half message is deferred to the next scan reason={}", e.getMessage());
+        } catch (InvalidProtocolBufferException e) {
+            log.error("a half message cannot be read topic={} ticket={}", topic.name(), half.ticket(), e);
+        }
+    }
+}

@@ -1,0 +1,47 @@
+package io.argosy.broker.protocol.remoting;
+
+import io.argosy.server.remoting.GoClientQuirks;
+import io.argosy.server.remoting.RemotingConnection;
+import io.argosy.server.remoting.RemotingRequest;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * The offset commits of Go clients that are still being replicated. After an offset reset, such a client commits the
+ * new offset and immediately reads it back. If that query overtook the commit, it would undo the reset. Queries of
+ * other clients do not wait, because the C++ client skips its backlog when a query takes too long. Thread-safe.
+ */
+final class PendingOffsetCommits {
+
+    private record Key(RemotingConnection connection, String group, String topic, long queueId) {
+
+        static Key of(RemotingRequest request) {
+            return new Key(
+                    request.connection,
+                    request.text("consumerGroup"),
+                    request.text("topic"),
+                    request.number("queueId"));
+        }
+    }
+
+    private final Map<Key, RemotingRequest> latest = new ConcurrentHashMap<>();
+
+    /** Records a commit until it has succeeded or failed. */
+    void add(RemotingRequest commit) {
+        if (GoClientQuirks.sent(commit.frame)) {
+            Key key = Key.of(commit);
+            latest.put(key, commit);
+            commit.whenWritten(() -> latest.remove(key, commit));
+        }
+    }
+
+    /** Runs the action after the last commit that the connection of the query has sent for the same queue. */
+    void afterCommit(RemotingRequest query, Runnable action) {
+        RemotingRequest commit = latest.get(Key.of(query));
+        if (commit == null) {
+            action.run();
+        } else {
+            commit.whenWritten(() -> query.next(action));
+        }
+    }
+}

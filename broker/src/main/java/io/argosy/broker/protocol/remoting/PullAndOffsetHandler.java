@@ -1,0 +1,435 @@
+package io.argosy.broker.protocol.remoting;
+
+import com.google.protobuf.ByteString;
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.DeliveredMessage;
+import io.argosy.broker.api.EmptyResult;
+import io.argosy.broker.api.ErrorCode;
+import io.argosy.broker.api.MessageSelector;
+import io.argosy.broker.api.Offsets.GroupQueue;
+import io.argosy.broker.api.Offsets.OffsetQuery;
+import io.argosy.broker.api.Offsets.Position;
+import io.argosy.broker.api.QueueName;
+import io.argosy.broker.api.QueueReads.PullMode;
+import io.argosy.broker.api.QueueReads.PullRequest;
+import io.argosy.broker.api.QueueReads.PullResult;
+import io.argosy.proto.v2.Message;
+import io.argosy.server.remoting.GoClientQuirks;
+import io.argosy.server.remoting.RemotingConnection;
+import io.argosy.server.remoting.RemotingJson;
+import io.argosy.server.remoting.RemotingRequest;
+import io.argosy.server.remoting.RemotingResponseCode;
+import io.argosy.server.remoting.RemotingRouteHandler;
+import io.argosy.wire.name.ResourceNames;
+import io.argosy.wire.route.RouteSource;
+import io.argosy.wire.route.RouteSource.Replica;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Handles the pulls, offset commits and offset queries of remoting consumers. */
+final class PullAndOffsetHandler {
+
+    private static final Logger log = LoggerFactory.getLogger(PullAndOffsetHandler.class);
+
+    private static final Duration TIMEOUT = Duration.ofSeconds(5);
+
+    /** The C++ client waits for 5 s, and then starts at the end of the queue, so the failure must reach it earlier. */
+    private static final Duration OFFSET_QUERY_TIMEOUT = Duration.ofSeconds(4);
+
+    /** The longest time that a pull may wait for messages. Clients ask for 15 s. */
+    private static final long WAIT_MILLIS_MAX = TimeUnit.MINUTES.toMillis(10);
+
+    // The bits in the system flag of a pull.
+    private static final int COMMITS = 1;
+    private static final int MAY_WAIT = 2;
+    private static final int HAS_SUBSCRIPTION = 4;
+
+    /** The delay of the empty response for a topic that does not exist yet. Consumers pull again immediately. */
+    private static final long ABSENT_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /** The delay for a retry topic that does not exist yet. A retried message is delayed for longer anyway. */
+    private static final long NO_RETRIES_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    /** The delay of a redirect, which prevents a tight polling loop while no replica knows the filter. */
+    private static final long REDIRECT_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+
+    private static final String SQL = "SQL92";
+
+    /** The consumer group for a lookup whose request names none. It commits no offsets. */
+    static final String TOOLS = "TOOLS_CONSUMER";
+
+    private final int self;
+    private final RouteSource routes;
+    private final OffsetMessageIds ids;
+    private final QueueBoundsLookup ends;
+    private final InstantSource clock;
+    private final PendingOffsetCommits pendingCommits = new PendingOffsetCommits();
+
+    PullAndOffsetHandler(
+            int self, RouteSource routes, OffsetMessageIds ids, QueueBoundsLookup ends, InstantSource clock) {
+        this.clock = clock;
+        this.self = self;
+        this.routes = routes;
+        this.ids = ids;
+        this.ends = ends;
+    }
+
+    // ---- messages ----
+
+    void pull(RemotingRequest request) {
+        String group = request.text("consumerGroup");
+        String topic = request.text("topic");
+        int queueId = (int) request.number("queueId");
+        long offset = request.number("queueOffset");
+        int flag = (int) request.numberOr("sysFlag", 0);
+        long waitMillis = (flag & MAY_WAIT) == 0
+                ? 0
+                : Math.max(0, Math.min(WAIT_MILLIS_MAX, request.numberOr("suspendTimeoutMillis", 0)));
+        RemotingClientSessions.of(request).pulled(request, group, topic, queueId);
+        if ((flag & COMMITS) != 0 && request.numberOr("commitOffset", -1) > 0) {
+            RemotingRequest commit =
+                    request.detached(why -> log.debug("an offset was not stored group={} reason={}", group, why));
+            update(commit, groupQueue(request), request.number("commitOffset"), () -> {});
+        }
+        if (offset < 0) {
+            RemotingRequest lookup = request.detached(why -> request.respond(RemotingResponseCode.ERROR, why));
+            offset(
+                    lookup,
+                    groupQueue(request),
+                    stored -> answer(request, RemotingResponseCode.MOVED, Math.max(0, stored)));
+            return;
+        }
+        if (needsHeartbeat(request)) {
+            request.connection.later(REDIRECT_NANOS, () -> answer(request, RemotingResponseCode.NO_MESSAGE, offset));
+            return;
+        }
+        int count = (int) Math.max(1, request.numberOr("maxMsgNums", 32));
+        MessageSelector filter = filter(request, flag, group, topic);
+        Duration wait = Duration.ofMillis(waitMillis);
+        PullRequest pull = new PullRequest(
+                group, new QueueName(topic, queueId), offset, filter, count, wait, PullMode.REMOTING_CONSUMER);
+        request.whenWritten(
+                request.connection.onClosing(() -> answer(request, RemotingResponseCode.NO_MESSAGE, offset)));
+        if (request.isAnswered()) {
+            return;
+        }
+        read(request, pull, wait.plusSeconds(10), result -> pulled(request, topic, offset, result));
+    }
+
+    /** Pulls messages. A rejection becomes a result with an error. */
+    private static void read(RemotingRequest request, PullRequest pull, Duration timeout, Consumer<PullResult> action) {
+        Consumer<BrokerError> onError =
+                error -> action.accept(PullResult.empty(error.code(), error.text(), pull.offset()));
+        new RemotingApiCall(request, pull.group(), timeout, onError).invoke(BrokerApi::pull, pull, action);
+    }
+
+    /**
+     * Returns whether the filter of a pull is unknown until the next heartbeat on its connection. A Go push consumer
+     * labels every pull as a tag filter, and cannot evaluate an SQL filter itself. Its pull is redirected to another
+     * replica, which has normally received a heartbeat.
+     */
+    private static boolean needsHeartbeat(RemotingRequest request) {
+        String topic = request.text("topic");
+        return GoClientQuirks.sent(request.frame)
+                && (request.numberOr("sysFlag", 0) & HAS_SUBSCRIPTION) == 0
+                && !RemotingMessageCodec.isRetry(topic)
+                && RemotingClientSessions.of(request)
+                        .subscribedFilter(request.text("consumerGroup"), topic)
+                        .isEmpty();
+    }
+
+    /** Returns the filter in the pull request, or else the one in the client's last heartbeat. */
+    private MessageSelector filter(RemotingRequest request, int flag, String group, String topic) {
+        String type = request.textOr("expressionType", "TAG");
+        if ((flag & HAS_SUBSCRIPTION) != 0) {
+            return RemotingClientSessions.filter(request.textOr("subscription", "*"), type);
+        }
+        Optional<SubscriptionVersions> outdated = RemotingClientSessions.of(request)
+                .versions(group)
+                .filter(versions -> versions.isOutdated(topic, request.numberOr("subVersion", 0)));
+        // Another member's tag filter is not used, because it could skip messages that this consumer wants.
+        Optional<MessageSelector> known = type.equals(SQL)
+                ? RemotingClientSessions.of(request).filter(request, group, topic)
+                : RemotingClientSessions.of(request).subscribedFilter(group, topic);
+        if (known.isEmpty() && type.equals(SQL)) {
+            throw new RemotingResponseCode.RejectedException(
+                    RemotingResponseCode.NO_SUBSCRIPTION,
+                    "this server has not yet received the group's subscription to the topic");
+        }
+        if (outdated.isPresent() && type.equals(SQL)) {
+            outdated.get().refresh(request.connection, group, topic, known.orElseThrow());
+            throw new RemotingResponseCode.RejectedException(
+                    RemotingResponseCode.SUBSCRIPTION_OUTDATED,
+                    "this server has not yet received the consumer's latest SQL filter");
+        }
+        // Without a current filter, all messages are returned: clients apply tag filters themselves.
+        return known.filter(current -> outdated.isEmpty()).orElse(MessageSelector.ALL);
+    }
+
+    private void pulled(RemotingRequest request, String topic, long asked, PullResult result) {
+        long next = result.nextOffset();
+        List<ByteString> messages = new ArrayList<>();
+        ResponseDecompressor bodies = new ResponseDecompressor(request);
+        for (DeliveredMessage delivered : result.messages()) {
+            Optional<Message> open = bodies.decompress(RemotingMessageCodec.parse(delivered));
+            if (open.isEmpty()) {
+                next = delivered.facts().queueOffset(); // The response is full.
+                break;
+            }
+            messages.add(RemotingMessageCodec.read(open.get(), topic, ids.of(request, topic, open.get())));
+        }
+        if (messages.isEmpty() && !result.messages().isEmpty()) {
+            request.respond(RemotingResponseCode.BUSY, "the broker's response memory is full, try again");
+            return;
+        }
+        if (result.error().isEmpty()) {
+            answer(request, RemotingResponseCode.SUCCESS, next, ByteString.copyFrom(messages));
+            return;
+        }
+        BrokerError error = result.error().get();
+        switch (error.code()) {
+            case MESSAGE_NOT_FOUND ->
+                answer(request, next > asked ? RemotingResponseCode.FILTERED : RemotingResponseCode.NO_MESSAGE, next);
+            case OFFSET_NOT_FOUND -> outOfRange(request, next);
+            case TOPIC_NOT_FOUND -> {
+                if (mayAppear(request, topic)) {
+                    long delayNanos = RemotingMessageCodec.isRetry(topic) ? NO_RETRIES_NANOS : ABSENT_NANOS;
+                    request.connection.later(delayNanos, () -> answer(request, RemotingResponseCode.NO_MESSAGE, asked));
+                } else {
+                    RemotingApiCall.reject(request, error);
+                }
+            }
+            default -> RemotingApiCall.reject(request, error);
+        }
+    }
+
+    /**
+     * After {@link RemotingResponseCode#MOVED}, a broadcast consumer rereads its local file, and gets the same invalid offset or starts
+     * at the end. It follows {@link RemotingResponseCode#FILTERED} in either direction. An offset beyond the end comes from a deleted
+     * topic of the same name, so all retained messages are new to the consumer.
+     */
+    private void outOfRange(RemotingRequest request, long nearest) {
+        if (RemotingClientSessions.of(request).isBroadcast(request.text("consumerGroup"))) {
+            long first = ends(request).min();
+            boolean trimmed = nearest > request.number("queueOffset");
+            answer(request, RemotingResponseCode.FILTERED, trimmed ? nearest : Math.min(nearest, first));
+        } else {
+            answer(request, RemotingResponseCode.MOVED, nearest);
+        }
+    }
+
+    private boolean mayAppear(RemotingRequest request, String topic) {
+        String full = request.full(topic);
+        return RemotingMessageCodec.isRetry(full)
+                || ResourceNames.isDlqTopic(full)
+                || (ResourceNames.creatable(full)
+                        && routes.ownGroups().stream()
+                                .anyMatch(group -> group.autoCreateQueues().isPresent()));
+    }
+
+    private static QueueName queue(RemotingRequest request) {
+        return new QueueName(request.text("topic"), (int) request.number("queueId"));
+    }
+
+    private static GroupQueue groupQueue(RemotingRequest request) {
+        return new GroupQueue(request.text("consumerGroup"), queue(request), true);
+    }
+
+    private QueueBoundsLookup.Bounds ends(RemotingRequest request) {
+        return ends.of(request.full(request.text("topic")), (int) request.number("queueId"));
+    }
+
+    private void answer(RemotingRequest request, int code, long next) {
+        answer(request, code, next, ByteString.EMPTY);
+    }
+
+    private void answer(RemotingRequest request, int code, long next, ByteString messages) {
+        QueueBoundsLookup.Bounds now = ends(request);
+        Map<String, String> fields = new HashMap<>();
+        fields.put("nextBeginOffset", Long.toString(next));
+        fields.put("minOffset", Long.toString(now.min()));
+        fields.put("maxOffset", Long.toString(Math.max(next, now.max())));
+        fields.put("suggestWhichBrokerId", Integer.toString(nextReplica(request, (int) request.number("queueId"))));
+        request.respond(code, code == RemotingResponseCode.SUCCESS ? "" : "no message", fields, messages);
+    }
+
+    /**
+     * Returns the replica that the consumer should pull from next. Queues are spread over the replicas, so that the
+     * failure of one pauses only some queues.
+     */
+    private int nextReplica(RemotingRequest request, int queueId) {
+        RemotingConnection connection = request.connection;
+        boolean here = !connection.isClosing() && !needsHeartbeat(request);
+        List<Replica> living = routes.ownGroups().stream()
+                .findFirst()
+                .map(group -> group.replicas().stream()
+                        .filter(replica ->
+                                RemotingRouteHandler.isAvailable(group, replica) && (here || replica.id() != self))
+                        .toList())
+                .orElse(List.of());
+        if (living.isEmpty()) {
+            return 0;
+        }
+        int turn = living.get(Math.floorMod(queueId, living.size())).id();
+        boolean mayStay = turn != self && living.stream().anyMatch(replica -> replica.id() == self);
+        return mayStay && RemotingClientSessions.of(request).redirects.shouldStay(turn, clock.millis()) ? self : turn;
+    }
+
+    // ---- offsets ----
+
+    /** Responds with the group's committed offset, or with {@link RemotingResponseCode#NOT_FOUND} if it certainly has none. */
+    void committed(RemotingRequest request) {
+        pendingCommits.afterCommit(request, () -> readCommitted(request));
+    }
+
+    private void readCommitted(RemotingRequest request) {
+        offset(request, groupQueue(request), stored -> {
+            if (stored >= 0) {
+                request.done(Map.of("offset", Long.toString(stored)));
+            } else {
+                first(request, "false".equals(request.textOr("setZeroIfNotFound", "")));
+            }
+        });
+    }
+
+    /**
+     * Responds for a group without an offset. It starts at 0 if the queue still has its first message, because the
+     * consumer may have started together with the producer.
+     */
+    private void first(RemotingRequest request, boolean neverZero) {
+        query(request, Position.BEGINNING, 0, first -> {
+            if (first == 0 && !neverZero) {
+                request.done(Map.of("offset", "0"));
+            } else {
+                request.respond(RemotingResponseCode.NOT_FOUND, "the group has no offset in this queue yet");
+            }
+        });
+    }
+
+    /**
+     * Looks up the committed offset. Any error fails the request.
+     *
+     * @param answer receives the offset, or -1 if there is none
+     */
+    private void offset(RemotingRequest request, GroupQueue queue, LongConsumer answer) {
+        Consumer<BrokerError> onError = error -> {
+            switch (error.code()) {
+                case OFFSET_NOT_FOUND -> answer.accept(-1);
+                case TOPIC_NOT_FOUND -> answer.accept(0); // The consumer must read the topic from its first message.
+                default -> request.fail(error.text());
+            }
+        };
+
+        new RemotingApiCall(request, queue.group(), OFFSET_QUERY_TIMEOUT, onError)
+                .invoke(BrokerApi::committed, queue, answer::accept);
+    }
+
+    void update(RemotingRequest request) {
+        pendingCommits.add(request);
+        update(request, groupQueue(request), request.number("commitOffset"), request::done);
+    }
+
+    private static void update(RemotingRequest request, GroupQueue queue, long offset, Runnable done) {
+        Consumer<BrokerError> onError = error -> {
+            // Consumers commit in the retry topic of their group before anything has failed.
+            if (error.code() == ErrorCode.TOPIC_NOT_FOUND) {
+                done.run();
+            } else {
+                RemotingApiCall.reject(request, error);
+            }
+        };
+
+        RemotingApiCall.Method<Long, EmptyResult> commit =
+                (api, context, next, stored) -> api.commit(context, queue, next, stored);
+        new RemotingApiCall(request, queue.group(), TIMEOUT, onError).invoke(commit, offset, stored -> done.run());
+    }
+
+    void byTime(RemotingRequest request) {
+        sendOffset(request, Position.TIMESTAMP, request.number("timestamp"));
+    }
+
+    /** Responds with the maximum offset of a queue, except for {@link AddedQueueTracker}. */
+    void maxOffset(RemotingRequest request) {
+        boolean added =
+                RemotingClientSessions.of(request).isAddedQueue(request.text("topic"), (int) request.number("queueId"));
+        sendOffset(request, added ? Position.BEGINNING : Position.END, 0);
+    }
+
+    void minOffset(RemotingRequest request) {
+        sendOffset(request, Position.BEGINNING, 0);
+    }
+
+    private static void sendOffset(RemotingRequest request, Position policy, long millis) {
+        query(request, policy, millis, offset -> request.done(Map.of("offset", Long.toString(offset))));
+    }
+
+    private static void query(RemotingRequest request, Position policy, long millis, LongConsumer answer) {
+        OptionalLong time = policy == Position.TIMESTAMP ? OptionalLong.of(millis) : OptionalLong.empty();
+        OffsetQuery query = new OffsetQuery(queue(request), policy, time);
+        Consumer<BrokerError> onError = error -> {
+            if (error.code() == ErrorCode.TOPIC_NOT_FOUND) {
+                answer.accept(0);
+            } else {
+                request.fail(error.text());
+            }
+        };
+        new RemotingApiCall(request, request.textOr("consumerGroup", ""), TIMEOUT, onError)
+                .invoke(BrokerApi::find, query, answer::accept);
+    }
+
+    /** Responds with the store time of the oldest message of a queue, or with -1 if the queue is empty. */
+    void oldestTime(RemotingRequest request) {
+        String group = request.textOr("consumerGroup", TOOLS);
+        String topic = request.text("topic");
+        int queueId = (int) request.number("queueId");
+        Consumer<Optional<Message>> respond = found -> {
+            long millis = found.map(message -> RemotingMessageCodec.millis(
+                            message.getSystemProperties().getStoreTimestamp()))
+                    .orElse(-1L);
+            request.done(Map.of("timestamp", Long.toString(millis)));
+        };
+        query(request, Position.BEGINNING, 0, first -> {
+            readOne(request, group, topic, new MessageQueuePosition(false, queueId, first), respond);
+        });
+    }
+
+    /** Reads one message. */
+    static void readOne(
+            RemotingRequest request,
+            String group,
+            String topic,
+            MessageQueuePosition place,
+            Consumer<Optional<Message>> answer) {
+        PullRequest pull = lookup(group, new QueueName(topic, place.queueId()), place.offset(), MessageSelector.ALL);
+        read(request, pull, TIMEOUT, result -> {
+            answer.accept(result.messages().stream().findFirst().map(RemotingMessageCodec::parse));
+        });
+    }
+
+    private static PullRequest lookup(String group, QueueName queue, long offset, MessageSelector filter) {
+        return new PullRequest(group, queue, offset, filter, 1, Duration.ZERO, PullMode.LOOKUP);
+    }
+
+    /** Validates a filter before the consumer starts to use it. */
+    void checkFilter(RemotingRequest request) {
+        RemotingJson subscription = request.body().object("subscriptionData");
+        String group = request.body().text("group").orElse("");
+        QueueName queue = new QueueName(subscription.text("topic").orElse(""), 0);
+        read(request, lookup(group, queue, 0, RemotingClientSessions.filter(subscription)), TIMEOUT, result -> {
+            var illegal = result.error().filter(error -> error.code() == ErrorCode.ILLEGAL_FILTER_EXPRESSION);
+            illegal.ifPresentOrElse(
+                    error -> request.respond(RemotingResponseCode.ILLEGAL_FILTER, error.text()), request::done);
+        });
+    }
+}

@@ -1,0 +1,74 @@
+package io.argosy.broker.protocol.remoting;
+
+import io.argosy.server.remoting.RemotingJson;
+import io.argosy.server.remoting.RemotingRequest;
+import io.argosy.server.remoting.RemotingResponseCode;
+import io.argosy.server.remoting.RemotingRouteHandler;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+
+/**
+ * Assigns queues to a push consumer that has {@code clientRebalance} off. The result equals what the client would have
+ * computed, so a consumer group can mix both kinds of members. The consumer then pulls; Argosy has no POP mode.
+ */
+record QueueAssignmentHandler(RemotingRouteHandler routes) {
+
+    /** The names of the two allocation strategies that RocketMQ's broker supports. */
+    static final String AVERAGE = "AVG";
+
+    static final String ROUND_ROBIN = "AVG_BY_CIRCLE";
+
+    private record Queue(String brokerName, int queueId) {}
+
+    void query(RemotingRequest request) {
+        RemotingJson body = request.body();
+        String topic = required(body, "topic");
+        String group = required(body, "consumerGroup");
+        String member = RemotingClientSessions.clientName(body, "clientId");
+        String strategy = required(body, "strategyName");
+        if (!strategy.equals(AVERAGE) && !strategy.equals(ROUND_ROBIN)) {
+            throw RemotingResponseCode.illegal("the broker supports only the allocation strategies " + AVERAGE + " and "
+                    + ROUND_ROBIN + "; call setClientRebalance(true) to use another strategy");
+        }
+        routes.readQueueCounts(request, topic, counts -> {
+            List<Queue> queues = new ArrayList<>();
+            counts.forEach(
+                    (broker, count) -> IntStream.range(0, count).forEach(id -> queues.add(new Queue(broker, id))));
+            queues.sort(Comparator.comparing(Queue::brokerName).thenComparingInt(Queue::queueId));
+            request.next(() -> RemotingClientSessions.members(
+                    request, group, members -> request.done(json(topic, share(strategy, queues, members, member)))));
+        });
+    }
+
+    private static String required(RemotingJson body, String field) {
+        return body.text(field).orElseThrow(() -> RemotingResponseCode.illegal("the field " + field + " is missing"));
+    }
+
+    /** Returns the member's queues; none if it is not among the members. */
+    static <Q> List<Q> share(String strategy, List<Q> queues, List<String> members, String member) {
+        int rank = members.stream().sorted().toList().indexOf(member);
+        if (rank < 0) {
+            return List.of();
+        }
+        if (strategy.equals(ROUND_ROBIN)) {
+            return IntStream.range(0, queues.size())
+                    .filter(index -> index % members.size() == rank)
+                    .mapToObj(queues::get)
+                    .toList();
+        }
+        // Consecutive ranges. The first members get one more queue each, until the remainder is used up.
+        int each = queues.size() / members.size();
+        int remainder = queues.size() % members.size();
+        int start = rank * each + Math.min(rank, remainder);
+        return queues.subList(start, start + each + (rank < remainder ? 1 : 0));
+    }
+
+    private static String json(String topic, List<Queue> queues) {
+        Function<Queue, String> assignment = queue -> "{\"messageQueue\":"
+                + AdminQueryHandler.queue(queue.brokerName, topic, queue.queueId) + ",\"mode\":\"PULL\"}";
+        return "{\"messageQueueAssignments\":[" + RemotingJson.join(queues, assignment) + "]}";
+    }
+}

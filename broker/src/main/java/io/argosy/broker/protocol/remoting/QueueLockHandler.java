@@ -1,0 +1,46 @@
+package io.argosy.broker.protocol.remoting;
+
+import io.argosy.broker.api.ConsumerLocks.LockRequest;
+import io.argosy.broker.api.QueueName;
+import io.argosy.server.remoting.RemotingJson;
+import io.argosy.server.remoting.RemotingRequest;
+import io.argosy.server.remoting.RemotingResponseCode;
+import java.time.Duration;
+import java.util.List;
+
+/** Handles the requests with which an orderly remoting consumer locks and unlocks its queues. */
+final class QueueLockHandler {
+
+    /** The timeout of a lock request, which equals the client's timeout. */
+    private static final Duration TIMEOUT = Duration.ofSeconds(1);
+
+    private QueueLockHandler() {}
+
+    static void lock(RemotingRequest request) {
+        change(request, false);
+    }
+
+    static void unlock(RemotingRequest request) {
+        change(request, true);
+    }
+
+    private static void change(RemotingRequest request, boolean unlock) {
+        RemotingJson body = request.body();
+        String group = body.text("consumerGroup")
+                .orElseThrow(() -> RemotingResponseCode.illegal("the consumerGroup is missing"));
+        List<RemotingJson> queues = body.objects("mqSet");
+        List<QueueName> names = queues.stream()
+                .map(queue -> new QueueName(queue.text("topic").orElse(""), (int) queue.number("queueId")))
+                .toList();
+        LockRequest lock = new LockRequest(group, RemotingClientSessions.clientName(body, "clientId"), names, unlock);
+        new RemotingApiCall(request, group, TIMEOUT).invoke(BrokerApi::lock, lock, locked -> {
+            String held = RemotingJson.join(locked, index -> queue(queues.get(index)));
+            request.done(unlock ? "" : "{\"lockOKMQSet\":[" + held + "]}");
+        });
+    }
+
+    private static String queue(RemotingJson queue) {
+        String topic = queue.text("topic").orElse("");
+        return AdminQueryHandler.queue(queue.text("brokerName").orElse(""), topic, queue.number("queueId"));
+    }
+}

@@ -1,0 +1,99 @@
+package io.argosy.broker.protocol.remoting;
+
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.CallContext;
+import io.argosy.broker.api.Completion;
+import io.argosy.server.remoting.ClientLanguages;
+import io.argosy.server.remoting.RemotingRequest;
+import io.argosy.server.remoting.RemotingResponseCode;
+import io.argosy.wire.access.AuthenticationResult;
+import java.time.Duration;
+import java.util.function.Consumer;
+
+/**
+ * One call of the broker API on behalf of a remoting request.
+ *
+ * @param group the producer or consumer group for which the client makes the request; see {@link RemotingClientSessions}
+ * @param onError handles an error of the API
+ */
+record RemotingApiCall(RemotingRequest request, String group, Duration timeout, Consumer<BrokerError> onError) {
+
+    /** A method of the API, such as {@code BrokerApi::send}. */
+    interface Method<Q, R> {
+        void invoke(BrokerApi api, CallContext context, Q argument, Completion<R> completion);
+    }
+
+    /** Creates a call whose error becomes the response to the request. */
+    RemotingApiCall(RemotingRequest request, String group, Duration timeout) {
+        this(request, group, timeout, error -> reject(request, error));
+    }
+
+    /** Invokes the method. The result or the error arrives on any thread. */
+    <Q, R> void invoke(Method<Q, R> method, Q argument, Consumer<R> onResult) {
+        CallContext context = new CallContext(
+                request.clientId(group),
+                request.user.isEmpty() ? AuthenticationResult.NONE : new AuthenticationResult(request.user, ""),
+                request.address(),
+                ClientLanguages.name(request.frame.language()),
+                ClientLanguages.version(request.frame.version()),
+                request.isolatedNamespace(),
+                "",
+                System.nanoTime() + timeout.toNanos(),
+                0);
+        method.invoke(
+                RemotingClientSessions.of(request).api.apply(request),
+                context,
+                argument,
+                new Callback<>(request, onResult, onError));
+    }
+
+    static void reject(RemotingRequest request, BrokerError error) {
+        request.respond(responseCode(error), error.text());
+    }
+
+    /** Responds with an error of this replica, in the format of a forwarded error: its text begins with its code. */
+    static void rejectLocally(RemotingRequest request, BrokerError error) {
+        request.respond(responseCode(error), error.code() + ": " + error.text());
+    }
+
+    /** Maps an error of the API to a remoting response code. */
+    static int responseCode(BrokerError error) {
+        return switch (error.code()) {
+            case TOO_MANY_REQUESTS, HA_NOT_AVAILABLE -> RemotingResponseCode.BUSY;
+            case FORBIDDEN, UNAUTHORIZED -> RemotingResponseCode.NO_PERMISSION;
+            case TOPIC_NOT_FOUND -> RemotingResponseCode.NO_TOPIC;
+            case INTERNAL_ERROR -> RemotingResponseCode.ERROR;
+            default -> RemotingResponseCode.ILLEGAL;
+        };
+    }
+
+    /** Takes only the callbacks, so that a pending call does not keep its argument in memory. */
+    private record Callback<R>(RemotingRequest request, Consumer<R> onResult, Consumer<BrokerError> onError)
+            implements Completion<R> {
+
+        @Override
+        public void complete(R result) {
+            onResult.accept(result);
+        }
+
+        @Override
+        public void reject(BrokerError error) {
+            onError.accept(error);
+        }
+
+        @Override
+        public void notLeader() {
+            request.fail("no leader responded in time");
+        }
+
+        @Override
+        public boolean cancelled() {
+            return request.isCancelled();
+        }
+
+        @Override
+        public void onCancel(Runnable action) {
+            request.onCancel(action);
+        }
+    }
+}

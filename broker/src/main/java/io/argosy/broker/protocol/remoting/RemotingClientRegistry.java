@@ -1,0 +1,93 @@
+package io.argosy.broker.protocol.remoting;
+
+import io.argosy.proto.v2.RecoverOrphanedTransactionCommand;
+import io.argosy.server.remoting.RemotingAccessControl;
+import io.argosy.server.remoting.RemotingConnection;
+import io.argosy.server.session.TelemetryStreamHandler.OfferResult;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+
+/** The remoting clients that have sent a heartbeat to this replica, by name and by producer group. Thread-safe. */
+final class RemotingClientRegistry {
+
+    final GroupSqlFilterCache filters = new GroupSqlFilterCache();
+    final Map<RemotingClientIdentity, RemotingClientSessions> byName = new ConcurrentHashMap<>();
+
+    /** The connected producers, by the full name of their producer group. */
+    private final Map<String, Set<RemotingClientSessions>> producers = new ConcurrentHashMap<>();
+
+    private final Supplier<Map<String, Set<String>>> openTransactions;
+    private final RemotingAccessControl keys;
+    private final OffsetMessageIds offsetIds;
+
+    /** @param openTransactions see {@link OpenTransactionScanner#open} */
+    RemotingClientRegistry(
+            Supplier<Map<String, Set<String>>> openTransactions,
+            RemotingAccessControl keys,
+            OffsetMessageIds offsetIds) {
+        this.openTransactions = openTransactions;
+        this.keys = keys;
+        this.offsetIds = offsetIds;
+    }
+
+    void addProducer(String group, RemotingClientSessions client) {
+        producers.computeIfAbsent(group, first -> ConcurrentHashMap.newKeySet()).add(client);
+    }
+
+    void removeProducer(String group, RemotingClientSessions client) {
+        producers.computeIfPresent(group, (key, clients) -> {
+            clients.remove(client);
+            return clients.isEmpty() ? null : clients;
+        });
+    }
+
+    /** Removes a client whose connection has closed. */
+    void remove(Optional<RemotingClientIdentity> name, RemotingClientSessions client) {
+        name.ifPresent(known -> byName.remove(known, client));
+        producers.keySet().forEach(group -> removeProducer(group, client));
+    }
+
+    /** Returns the producer groups that have open transactions in the topic and a producer on this replica. */
+    List<String> producersOf(String topic) {
+        return openTransactions.get().entrySet().stream()
+                .filter(group -> group.getValue().contains(topic) && producers.containsKey(group.getKey()))
+                .map(Map.Entry::getKey)
+                .sorted()
+                .toList();
+    }
+
+    /** Returns the topics in which a producer group with a producer on this replica has open transactions. */
+    Set<String> topicsOfProducers() {
+        if (producers.isEmpty()) {
+            return Set.of();
+        }
+        return openTransactions.get().entrySet().stream()
+                .filter(group -> producers.containsKey(group.getKey()))
+                .flatMap(group -> group.getValue().stream())
+                .collect(Collectors.toSet());
+    }
+
+    /**
+     * Sends a transaction status check to a producer of the group.
+     *
+     * @param topic the full name of the topic
+     * @param user the sender of the message, whose producers alone may see it; empty if the sender is unknown
+     * @return {@link OfferResult#GONE} if no producer on this replica may receive the check
+     */
+    OfferResult sendCheck(String group, String topic, String user, RecoverOrphanedTransactionCommand question) {
+        List<RemotingConnection> able = producers.getOrDefault(group, Set.of()).stream()
+                .filter(producer -> user.isEmpty() || producer.user().equals(user))
+                .filter(producer -> keys.mayWrite(producer.user(), topic))
+                .map(producer -> producer.connection)
+                .toList();
+        Optional<RemotingConnection> reading =
+                able.stream().filter(RemotingConnection::isWritable).findAny();
+        reading.ifPresent(producer -> TransactionCheckSender.sendCheck(producer, offsetIds, question));
+        return reading.isPresent() ? OfferResult.SENT : able.isEmpty() ? OfferResult.GONE : OfferResult.BUSY;
+    }
+}

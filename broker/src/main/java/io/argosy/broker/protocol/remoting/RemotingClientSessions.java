@@ -1,0 +1,774 @@
+package io.argosy.broker.protocol.remoting;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.GroupMembers.WatchRequest;
+import io.argosy.broker.api.MessageSelector;
+import io.argosy.broker.leader.remoting.FilterSummaries;
+import io.argosy.proto.v1.ConsumerMode;
+import io.argosy.proto.v1.FilterSummary;
+import io.argosy.proto.v1.SoughtPlaces;
+import io.argosy.proto.v2.ClientType;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.FilterExpression;
+import io.argosy.proto.v2.FilterType;
+import io.argosy.proto.v2.HeartbeatRequest;
+import io.argosy.proto.v2.MessagingServiceGrpc;
+import io.argosy.proto.v2.NotifyClientTerminationRequest;
+import io.argosy.proto.v2.Publishing;
+import io.argosy.proto.v2.RetryPolicy;
+import io.argosy.proto.v2.Settings;
+import io.argosy.proto.v2.Status;
+import io.argosy.proto.v2.Subscription;
+import io.argosy.proto.v2.SubscriptionEntry;
+import io.argosy.proto.v2.TelemetryCommand;
+import io.argosy.server.remoting.ClientLanguages;
+import io.argosy.server.remoting.ClientState;
+import io.argosy.server.remoting.InProcessServerCall;
+import io.argosy.server.remoting.RemotingConnection;
+import io.argosy.server.remoting.RemotingJson;
+import io.argosy.server.remoting.RemotingRequest;
+import io.argosy.server.remoting.RemotingResponseCode;
+import io.argosy.server.session.ClientSettingsPolicy;
+import io.argosy.wire.name.Namespaces;
+import io.argosy.wire.protocol.Statuses;
+import io.argosy.wire.route.RouteSource;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.ToIntFunction;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The producer and consumer groups that the client of one connection has registered with heartbeats. Each group is a
+ * separate session with its own client ID and Telemetry stream, so that operators see it and its permissions are
+ * checked as for a gRPC client.
+ */
+final class RemotingClientSessions implements ClientState {
+
+    private static final Logger log = LoggerFactory.getLogger(RemotingClientSessions.class);
+
+    private static final Duration TIMEOUT = Duration.ofSeconds(3);
+
+    /** How long the leader may hold a watch for the members of a group. */
+    private static final Duration WATCH = Duration.ofSeconds(20);
+
+    private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private static final int NAME_CHARS_MAX = 1000;
+
+    /** The maximum number of groups on one connection. */
+    static final int GROUPS_MAX = 256;
+
+    /** The request code that makes the client fetch the members and rebalance. */
+    private static final int MEMBERS_CHANGED = 40;
+
+    /** The request code that resets the client's offsets in the queues of a topic. */
+    private static final int RESET_OFFSETS = 220;
+
+    /** A Java client releases its queues 10 s after an offset reset, and takes them again in its next rebalance. */
+    private static final long RESET_NANOS = TimeUnit.SECONDS.toNanos(11);
+
+    final RemotingConnection connection;
+    final Function<RemotingRequest, BrokerApi> api;
+    final PullRedirectDelay redirects = new PullRedirectDelay();
+
+    private final int replicaId;
+    private final RouteSource routes;
+    private final RemotingClientRegistry clients;
+    private final AdminQueryHandler tools;
+    private final InstantSource clock;
+
+    /** The client's own ID and the user whose key signed its last heartbeat. Messages may arrive before the first one. */
+    private volatile Optional<RemotingClientIdentity> identity = Optional.empty();
+
+    /** The sessions by client ID; guarded by this. */
+    private final Map<String, Session> sessions = new HashMap<>();
+
+    private final SessionMemoryBudget memory = new SessionMemoryBudget();
+
+    RemotingClientSessions(
+            RemotingConnection connection,
+            Function<RemotingRequest, BrokerApi> api,
+            int replicaId,
+            RouteSource routes,
+            RemotingClientRegistry clients,
+            AdminQueryHandler tools,
+            InstantSource clock) {
+        this.connection = connection;
+        this.api = api;
+        this.replicaId = replicaId;
+        this.routes = routes;
+        this.clients = clients;
+        this.tools = tools;
+        this.clock = clock;
+    }
+
+    /** Returns the sessions of the connection on which the request arrived. */
+    static RemotingClientSessions of(RemotingRequest request) {
+        return (RemotingClientSessions) request.connection.state();
+    }
+
+    synchronized boolean isBroadcast(String group) {
+        Session session = sessions.get(clientId(group));
+        return session != null && session.mode.getBroadcasting();
+    }
+
+    /** Returns whether a broadcast consumer of this client has yet to start in a queue that was added while it ran. */
+    synchronized boolean isAddedQueue(String topic, int queueId) {
+        return sessions.values().stream().anyMatch(session -> session.addedQueues.contains(topic, queueId));
+    }
+
+    /** Records that the group's consumer has chosen its offset in a queue. */
+    synchronized void pulled(RemotingRequest request, String group, String topic, int queueId) {
+        Session session = sessions.get(clientId(group));
+        if (session != null) {
+            session.addedQueues.pulled(topic, queueId, queueCounts(request));
+        }
+    }
+
+    /** Returns a function for the number of queues that a topic has in this broker group; 0 if it has none. */
+    private ToIntFunction<String> queueCounts(RemotingRequest request) {
+        return topic -> {
+            List<String> own = routes.ownGroups().stream()
+                    .map(RouteSource.BrokerGroup::name)
+                    .toList();
+            return routes.places(request.full(topic)).stream()
+                    .filter(place -> own.contains(place.group().name()))
+                    .mapToInt(RouteSource.TopicQueues::queueCount)
+                    .sum();
+        };
+    }
+
+    @Override
+    public String clientId(String group) {
+        return identity.map(known -> clientId(known.name(), group)).orElseGet(connection::anonymousClientId);
+    }
+
+    static String clientId(String name, String group) {
+        return header(name) + '@' + header(group);
+    }
+
+    /** Returns the session key of a producer group, which may have the same name as a consumer group. */
+    static String producer(String group) {
+        return PRODUCER + group;
+    }
+
+    /** Escapes the text for a gRPC header, which must be ASCII. */
+    private static String header(String text) {
+        StringBuilder out = new StringBuilder(text.length());
+        text.chars().forEach(c -> {
+            if (c > ' ' && c < 127) {
+                out.append((char) c);
+            } else {
+                out.append('%').append(Integer.toHexString(c));
+            }
+        });
+        return out.toString();
+    }
+
+    // ---- requests ----
+
+    void heartbeat(RemotingRequest request) {
+        RemotingJson data = request.body();
+        String clientName = clientName(data, "clientID");
+        Map<String, Settings> settings = new HashMap<>();
+        for (RemotingJson producer : data.objects("producerDataSet")) {
+            producer.text("groupName").ifPresent(group -> settings.put(producer(group), producing()));
+        }
+        Map<String, RemotingJson> consumers = new HashMap<>();
+        for (RemotingJson consumer : data.objects("consumerDataSet")) {
+            consumer.text("groupName").ifPresent(group -> consumers.put(group, consumer));
+        }
+        consumers.forEach((group, consumer) -> settings.put(group, consuming(group, consumer)));
+        checkLimits(clientName, settings);
+        if (!request.user.equals(user())) {
+            endSessions(); // Sessions make their calls as the user that opened them.
+        }
+        memory.reserve(
+                connection.client().shareOf(connection.client().limits().sessions(), request.user),
+                clientName,
+                settings);
+        RemotingClientIdentity now = new RemotingClientIdentity(request.user, clientName);
+        identity.filter(known -> !known.equals(now)).ifPresent(known -> clients.byName.remove(known, this));
+
+        identity = Optional.of(now);
+        clients.byName.put(now, this);
+        AtomicInteger left = new AtomicInteger(settings.size());
+        Queue<RemotingResponseCode.RejectedException> problems = new ConcurrentLinkedQueue<>();
+        Consumer<Optional<RemotingResponseCode.RejectedException>> heard = problem -> {
+            problem.ifPresent(problems::add);
+            if (left.decrementAndGet() > 0) {
+                return;
+            }
+            if (problems.size() < settings.size()) {
+                request.done(); // A rejected group gets its error when it pulls. The other groups keep working.
+            } else {
+                request.respond(problems.element().code, problems.element().why());
+            }
+        };
+        settings.forEach((group, says) -> {
+            Session session = session(clientName, group);
+            if (says.hasPublishing()) {
+                session.addProducer(request.full(group.substring(PRODUCER.length())));
+            }
+            RemotingJson consumer = consumers.getOrDefault(group, RemotingJson.EMPTY);
+            session.mode = ConsumerModeCodec.parse(consumer);
+            session.addedQueues.heartbeat(
+                    session.mode, new HashSet<>(Session.topics(says.getSubscription())), queueCounts(request));
+            session.update(request, says, heard);
+            // This is set last, so that no pull sees the new version together with the old filter.
+            session.versions = new SubscriptionVersions(consumer.objects("subscriptionDataSet"));
+        });
+        if (settings.isEmpty()) {
+            request.done();
+        }
+    }
+
+    /**
+     * Returns the client ID in the body.
+     *
+     * @throws RemotingResponseCode.RejectedException if the ID is missing or too long
+     */
+    static String clientName(RemotingJson body, String field) {
+        return body.text(field)
+                .filter(text -> !text.isBlank() && text.length() <= NAME_CHARS_MAX)
+                .orElseThrow(() -> RemotingResponseCode.illegal(
+                        "the body has no " + field + " of 1 to " + NAME_CHARS_MAX + " characters"));
+    }
+
+    /**
+     * Rejects a heartbeat with too many groups or subscriptions, because they stay in memory until the connection
+     * closes.
+     */
+    private synchronized void checkLimits(String clientName, Map<String, Settings> settings) {
+        Set<String> ids = new HashSet<>(sessions.keySet());
+        long bytes = 0;
+        for (Map.Entry<String, Settings> group : settings.entrySet()) {
+            ids.add(clientId(clientName, group.getKey()));
+            bytes += group.getValue().getSerializedSize();
+        }
+        for (Map.Entry<String, Session> open : sessions.entrySet()) {
+            if (!open.getValue().member.equals(clientName) || !settings.containsKey(open.getValue().group)) {
+                bytes += open.getValue()
+                        .lastSettings
+                        .map(Settings::getSerializedSize)
+                        .orElse(0);
+            }
+        }
+        if (ids.size() > GROUPS_MAX || bytes > RemotingRequest.TEXT_BYTES_MAX) {
+            throw RemotingResponseCode.illegal("a connection may have " + GROUPS_MAX
+                    + " groups, whose subscriptions have " + RemotingRequest.TEXT_BYTES_MAX
+                    + " bytes together: give some of them another instance name");
+        }
+    }
+
+    private static Settings producing() {
+        return Settings.newBuilder()
+                .setClientType(ClientType.PRODUCER)
+                .setPublishing(Publishing.getDefaultInstance())
+                .build();
+    }
+
+    private static Settings consuming(String group, RemotingJson consumer) {
+        Subscription.Builder subscription = Subscription.newBuilder().setGroup(RemotingRequest.resource(group));
+        for (RemotingJson entry : consumer.objects("subscriptionDataSet")) {
+            String topic = entry.text("topic").orElse("");
+            // The retry topic is left out: the permission for the consumer group covers it.
+            if (!RemotingMessageCodec.isRetry(topic)) {
+                subscription.addSubscriptions(SubscriptionEntry.newBuilder()
+                        .setTopic(RemotingRequest.resource(topic))
+                        .setExpression(expression(filter(entry))));
+            }
+        }
+        return Settings.newBuilder()
+                .setClientType(ClientType.PULL_CONSUMER)
+                .setSubscription(subscription)
+                .build();
+    }
+
+    /** @param entry RocketMQ's {@code SubscriptionData} */
+    static MessageSelector filter(RemotingJson entry) {
+        return filter(
+                entry.text("subString").orElse("*"),
+                entry.text("expressionType").orElse("TAG"));
+    }
+
+    static MessageSelector filter(String expression, String type) {
+        return new MessageSelector(type.equals("SQL92"), expression.isBlank() ? "*" : expression);
+    }
+
+    static FilterExpression expression(MessageSelector filter) {
+        return FilterExpression.newBuilder()
+                .setType(filter.sql() ? FilterType.SQL : FilterType.TAG)
+                .setExpression(filter.text())
+                .build();
+    }
+
+    private static MessageSelector selector(SubscriptionEntry entry) {
+        return new MessageSelector(
+                entry.getExpression().getType() == FilterType.SQL,
+                entry.getExpression().getExpression());
+    }
+
+    private static Optional<RemotingResponseCode.RejectedException> problem(Status status) {
+        return status.getCode() == Code.OK
+                ? Optional.empty()
+                : Optional.of(new RemotingResponseCode.RejectedException(
+                        RemotingResponseCode.of(status), status.getMessage()));
+    }
+
+    /** Returns the error if it is about a permission. Other errors of the leader do not fail a heartbeat. */
+    private static Optional<RemotingResponseCode.RejectedException> denial(BrokerError error) {
+        return Optional.of(
+                        new RemotingResponseCode.RejectedException(RemotingApiCall.responseCode(error), error.text()))
+                .filter(problem -> problem.code == RemotingResponseCode.NO_PERMISSION);
+    }
+
+    /** Ends the session of a group that the client has shut down. */
+    void unregister(RemotingRequest request) {
+        String clientName = request.text("clientID");
+        Optional<String> consumer = request.find("consumerGroup").filter(group -> !group.isEmpty());
+        String group = consumer.or(() -> request.find("producerGroup").map(RemotingClientSessions::producer))
+                .orElseThrow(() -> RemotingResponseCode.illegal("a consumerGroup or a producerGroup is missing"));
+        Optional<Session> left;
+        synchronized (this) {
+            left = Optional.ofNullable(sessions.remove(clientId(clientName, group)));
+        }
+        memory.release(clientId(clientName, group));
+        left.ifPresent(Session::removeProducer);
+        left.ifPresent(session -> request.whenWritten(session::end)); // The session also ends if the call fails.
+        var method = MessagingServiceGrpc.getNotifyClientTerminationMethod();
+        var notice =
+                NotifyClientTerminationRequest.newBuilder().setGroup(RemotingRequest.resource(consumer.orElse("")));
+        request.call(method, request.clientId(group), notice.build(), TIMEOUT, response -> {
+            left.ifPresent(Session::end);
+            request.respondWith(response.getStatus());
+        });
+    }
+
+    /** Ignores the failure of a request that has no response. */
+    private static void ignoreFailure(String why) {}
+
+    /** Ignores the result of joining, after the heartbeat has been answered. */
+    private static void ignoreJoin(Optional<RemotingResponseCode.RejectedException> problem) {}
+
+    private synchronized Session session(String clientName, String group) {
+        return sessions.computeIfAbsent(clientId(clientName, group), id -> new Session(clientName, group));
+    }
+
+    @Override
+    public void close() {
+        endSessions();
+        clients.remove(identity, this);
+    }
+
+    private void endSessions() {
+        List<Session> open;
+        synchronized (this) {
+            open = List.copyOf(sessions.values());
+            sessions.clear();
+        }
+        memory.releaseAll();
+        open.forEach(Session::removeProducer);
+        open.forEach(Session::end);
+    }
+
+    @Override
+    public synchronized boolean hasSessions() {
+        return !sessions.isEmpty();
+    }
+
+    String user() {
+        return identity.map(RemotingClientIdentity::user).orElse("");
+    }
+
+    /** Returns the group, under the client's name for it, whose session has this client ID. */
+    synchronized Optional<String> groupOf(String clientId) {
+        return Optional.ofNullable(sessions.get(clientId)).map(session -> session.group);
+    }
+
+    /** Returns the retry settings that an operator configured for the consumer group. */
+    synchronized Optional<SendBackHandler.GroupRetrySettings> rules(String group) {
+        return Optional.ofNullable(sessions.get(clientId(group))).map(session -> session.rules);
+    }
+
+    /** Returns the subscription versions of the client's last heartbeat for the group. */
+    synchronized Optional<SubscriptionVersions> versions(String group) {
+        return Optional.ofNullable(sessions.get(clientId(group))).map(session -> session.versions);
+    }
+
+    /** Returns the filter with which the client subscribes to the topic in the group. */
+    synchronized Optional<MessageSelector> subscribedFilter(String group, String topic) {
+        return Optional.ofNullable(sessions.get(clientId(group)))
+                .flatMap(session -> session.lastSettings)
+                .flatMap(said -> filter(said.getSubscription(), topic));
+    }
+
+    /** Returns this client's filter for the topic, or else the SQL filter of another member on this replica. */
+    Optional<MessageSelector> filter(RemotingRequest request, String group, String topic) {
+        return subscribedFilter(group, topic).or(() -> clients.filters.find(request.full(group), topic));
+    }
+
+    static Optional<MessageSelector> filter(Subscription subscription, String topic) {
+        return subscription.getSubscriptionsList().stream()
+                .filter(entry -> entry.getTopic().getName().equals(topic))
+                .map(RemotingClientSessions::selector)
+                .findFirst();
+    }
+
+    /** Responds with the members among which the client divides the queues of its topics. */
+    static void members(RemotingRequest request) {
+        String group = request.text("consumerGroup");
+        members(request, group, members -> request.done("{\"consumerIdList\":" + RemotingJson.array(members) + '}'));
+    }
+
+    /** Looks up the member IDs of the group and passes them to the action, or rejects the request. */
+    static void members(RemotingRequest request, String group, Consumer<List<String>> action) {
+        WatchRequest lookup = WatchRequest.lookup(group, List.of(), "");
+        new RemotingApiCall(request, group, TIMEOUT)
+                .invoke(BrokerApi::watch, lookup, found -> action.accept(found.members()));
+    }
+
+    /** The session of one producer or consumer group. */
+    private final class Session implements InProcessServerCall.ResponseListener {
+
+        private final String member;
+        private final String group;
+        private final String connectionId = UUID.randomUUID().toString();
+        private final AddedQueueTracker addedQueues = new AddedQueueTracker(clock);
+        private volatile SendBackHandler.GroupRetrySettings rules =
+                new SendBackHandler.GroupRetrySettings(Optional.empty(), List.of());
+        private volatile Optional<Settings> lastSettings = Optional.empty();
+        private volatile ConsumerMode mode = ConsumerMode.getDefaultInstance();
+        private volatile SubscriptionVersions versions = new SubscriptionVersions(List.of());
+
+        /** The full name of this session's producer group; empty for a consumer group. */
+        private volatile Optional<String> produced = Optional.empty();
+
+        // Guarded by this.
+        private Optional<InProcessServerCall> telemetry = Optional.empty();
+        private final Set<Consumer<Optional<RemotingResponseCode.RejectedException>>> waiting = new HashSet<>();
+
+        private boolean watches;
+        private Optional<RemotingRequest> watching = Optional.empty();
+        private Optional<RemotingRequest> opener = Optional.empty();
+        private boolean ended;
+        /** The full name of the consumer group under which {@link GroupSqlFilterCache} has this session. */
+        private Optional<String> filtersOf = Optional.empty();
+
+        private List<String> members = List.of();
+
+        Session(String member, String group) {
+            this.member = member;
+            this.group = group;
+        }
+
+        /** @param full the full name of the producer group */
+        void addProducer(String full) {
+            produced = Optional.of(full);
+            clients.addProducer(full, RemotingClientSessions.this);
+        }
+
+        void removeProducer() {
+            produced.ifPresent(full -> clients.removeProducer(full, RemotingClientSessions.this));
+        }
+
+        void update(
+                RemotingRequest heartbeat,
+                Settings settings,
+                Consumer<Optional<RemotingResponseCode.RejectedException>> heard) {
+            RemotingRequest request = heartbeat.detached(
+                    RemotingClientSessions::ignoreFailure); // The session keeps this request in memory.
+            Optional<InProcessServerCall> open;
+            boolean known;
+            synchronized (this) {
+                open = telemetry;
+                known = open.isPresent() && lastSettings.equals(Optional.of(settings));
+                if (!known) {
+                    boolean joins = settings.hasSubscription() && !watches;
+                    watches |= joins;
+                    waiting.add(problem -> {
+                        if (joins) {
+                            join(request, problem, heard);
+                        } else if (problem.isEmpty() && settings.hasSubscription()) {
+                            change(heartbeat, settings.getSubscription(), heard);
+                        } else {
+                            heard.accept(problem);
+                        }
+                    });
+                }
+            }
+            if (known) {
+                keepAlive(heartbeat, settings, heard);
+                return;
+            }
+            lastSettings = Optional.of(settings);
+            sendSettings(open.orElseGet(() -> open(request)), settings);
+        }
+
+        private static void sendSettings(InProcessServerCall call, Settings settings) {
+            call.send(
+                    TelemetryCommand.newBuilder().setSettings(settings).build().toByteString());
+        }
+
+        /**
+         * Asks the leader whether the client is permitted to use a changed subscription. The pending watch still has
+         * the old one.
+         */
+        private void change(
+                RemotingRequest heartbeat,
+                Subscription subscription,
+                Consumer<Optional<RemotingResponseCode.RejectedException>> heard) {
+            // Other failures of this call do not fail the heartbeat.
+            RemotingRequest request = heartbeat.detached(why -> heard.accept(Optional.empty()));
+            WatchRequest lookup = WatchRequest.lookup(group, topics(subscription), connectionId);
+            new RemotingApiCall(request, group, TIMEOUT, error -> heard.accept(denial(error)))
+                    .invoke(BrokerApi::watch, lookup, result -> {
+                        recordFilters(request, subscription);
+                        heard.accept(Optional.empty());
+                    });
+        }
+
+        /**
+         * Records a subscription that the leader has authorized, so that other connections of the group can use its
+         * filters.
+         */
+        private synchronized void recordFilters(RemotingRequest request, Subscription subscription) {
+            Optional<Subscription> current = lastSettings.map(Settings::getSubscription);
+            if (!ended && current.equals(Optional.of(subscription))) {
+                String full = request.full(group);
+                if (!filtersOf.equals(Optional.of(full))) {
+                    forgetFilters();
+                    filtersOf = Optional.of(full);
+                }
+                clients.filters.put(full, this, current.get());
+            }
+        }
+
+        private synchronized void forgetFilters() {
+            filtersOf.ifPresent(full -> clients.filters.remove(full, this));
+        }
+
+        private static List<String> topics(Subscription subscription) {
+            return subscription.getSubscriptionsList().stream()
+                    .map(entry -> entry.getTopic().getName())
+                    .toList();
+        }
+
+        /**
+         * Joins the group before the heartbeat is answered. Only then do all members see the same list; a consumer that
+         * is missing from its list reads nothing.
+         */
+        private void join(
+                RemotingRequest request,
+                Optional<RemotingResponseCode.RejectedException> problem,
+                Consumer<Optional<RemotingResponseCode.RejectedException>> heard) {
+            if (problem.isEmpty()) {
+                watch(request, heard);
+                return;
+            }
+            synchronized (this) {
+                watches = false;
+            }
+            heard.accept(problem);
+        }
+
+        /**
+         * Watches the members of the group in a loop, which keeps the client a member. The client is notified when the
+         * members change.
+         *
+         * @param joined is called when the other members can see this one, or with the reason why it may not join
+         */
+        private void watch(
+                RemotingRequest heartbeat, Consumer<Optional<RemotingResponseCode.RejectedException>> joined) {
+            RemotingRequest request = heartbeat.detached(why -> watchAgain(heartbeat, why, joined));
+            List<String> known;
+            synchronized (this) {
+                if (ended) {
+                    return;
+                }
+                known = members;
+                watching = Optional.of(request);
+            }
+            Subscription subscription = lastSettings.orElseThrow().getSubscription();
+            List<FilterSummary> filters = subscription.getSubscriptionsList().stream()
+                    .map(entry -> FilterSummaries.of(selector(entry)))
+                    .toList();
+            String address = connection.client().address();
+            WatchRequest watch = new WatchRequest(
+                    group,
+                    member,
+                    connectionId,
+                    known,
+                    topics(subscription),
+                    filters,
+                    mode,
+                    replicaId,
+                    address,
+                    WATCH,
+                    "");
+            Consumer<BrokerError> onError = error -> {
+                if (denial(error).isPresent()) {
+                    joined.accept(denial(error));
+                    watchAgain(heartbeat, error.text(), RemotingClientSessions::ignoreJoin);
+                } else {
+                    request.fail(error.text());
+                }
+            };
+            new RemotingApiCall(request, group, WATCH.plus(TIMEOUT), onError)
+                    .invoke(BrokerApi::watch, watch, result -> {
+                        recordFilters(heartbeat, subscription);
+                        joined.accept(Optional.empty());
+                        synchronized (this) {
+                            members = result.members();
+                        }
+                        if (!result.members().equals(known)) {
+                            triggerRebalance();
+                        }
+                        result.resets().forEach(places -> sendReset(heartbeat, places));
+                        watch(heartbeat, RemotingClientSessions::ignoreJoin);
+                    });
+        }
+
+        /** Sends an offset reset to the client, which pauses for 10 s and continues at the new offsets. */
+        private void sendReset(RemotingRequest heartbeat, SoughtPlaces places) {
+
+            String topic = Namespaces.strip(heartbeat.isolatedNamespace(), places.getTopic());
+            Map<Integer, Long> offsets = places.getOffsetsMap();
+            boolean cpp = ClientLanguages.isCpp(heartbeat.frame.language());
+            var body =
+                    ByteString.copyFromUtf8(cpp ? tools.offsetList(topic, offsets) : tools.offsetTable(topic, offsets));
+            connection.sendOneWay(
+                    RESET_OFFSETS, Map.of("topic", topic, "group", group, "timestamp", "0", "isForce", "true"), body);
+            connection.later(RESET_NANOS, this::triggerRebalance);
+        }
+
+        private void triggerRebalance() {
+            connection.sendOneWay(MEMBERS_CHANGED, Map.of("consumerGroup", group), ByteString.EMPTY);
+        }
+
+        private void watchAgain(
+                RemotingRequest request,
+                String why,
+                Consumer<Optional<RemotingResponseCode.RejectedException>> joined) {
+            log.debug("the members of a group are not known now group={} reason={}", group, why);
+            connection.later(RETRY_NANOS, () -> watch(request, joined));
+        }
+
+        private InProcessServerCall open(RemotingRequest request) {
+            InProcessServerCall call = connection.newCall(MessagingServiceGrpc.getTelemetryMethod(), this);
+            synchronized (this) {
+                telemetry = Optional.of(call);
+                opener = Optional.of(request);
+            }
+            call.start(request.headers(clientId(group)), InProcessServerCall.NO_DEADLINE);
+            return call;
+        }
+
+        private void keepAlive(
+                RemotingRequest request,
+                Settings settings,
+                Consumer<Optional<RemotingResponseCode.RejectedException>> heard) {
+            var beat = HeartbeatRequest.newBuilder().setClientType(settings.getClientType());
+            beat.setGroup(settings.getSubscription().getGroup());
+            var method = MessagingServiceGrpc.getHeartbeatMethod();
+            request.call(method, request.clientId(group), beat.build(), TIMEOUT, response -> {
+                heard.accept(problem(response.getStatus()));
+            });
+        }
+
+        @Override
+        public void next(ByteString message) {
+            TelemetryCommand command;
+            try {
+                command = TelemetryCommand.parseFrom(message);
+            } catch (InvalidProtocolBufferException e) {
+                throw new IllegalStateException("a command of this process cannot be read", e);
+            }
+            if (command.hasSettings()) {
+                if (command.getSettings().hasSubscription()) {
+                    rules = rules(command.getSettings().getBackoffPolicy());
+                }
+                completeWaiters(Optional.empty());
+            } else if (command.getStatus().getCode() != Code.OK
+                    && command.getStatus().getCodeValue() != 0) {
+                completeWaiters(problem(command.getStatus()));
+            }
+        }
+
+        private SendBackHandler.GroupRetrySettings rules(RetryPolicy policy) {
+            ClientSettingsPolicy usual = ClientSettingsPolicy.DEFAULT;
+            List<Long> delays = policy.getCustomizedBackoff().getNextList().stream()
+                    .map(delay -> delay.getSeconds() * 1000 + delay.getNanos() / 1_000_000)
+                    .toList();
+            var usualDelays = usual.redeliveryDelays().stream().map(Duration::toMillis);
+            Optional<Integer> retries = policy.getMaxAttempts() == usual.deliveryAttempts()
+                    ? Optional.empty()
+                    : Optional.of(policy.getMaxAttempts() - 1);
+            return new SendBackHandler.GroupRetrySettings(
+                    retries, delays.equals(usualDelays.toList()) ? List.of() : delays);
+        }
+
+        private void completeWaiters(Optional<RemotingResponseCode.RejectedException> problem) {
+            List<Consumer<Optional<RemotingResponseCode.RejectedException>>> all;
+            synchronized (this) {
+                all = new ArrayList<>(waiting);
+                waiting.clear();
+            }
+            all.forEach(each -> each.accept(problem));
+        }
+
+        /**
+         * Handles the end of the Telemetry stream; the next heartbeat opens a new one. If a client has unregistered and
+         * returns with the same ID, the server completes its first stream, and a second one is opened immediately.
+         */
+        @Override
+        public void end(io.grpc.Status status) {
+            Optional<RemotingRequest> again;
+            synchronized (this) {
+                again = status.isOk() && !ended ? opener : Optional.empty();
+                opener = Optional.empty();
+                telemetry = Optional.empty();
+            }
+            if (again.isPresent()) {
+                InProcessServerCall call = open(again.get());
+                synchronized (this) {
+                    opener = Optional.empty();
+                }
+                sendSettings(call, lastSettings.orElseThrow());
+                return;
+            }
+            completeWaiters(problem(Statuses.of(
+                    Code.HA_NOT_AVAILABLE, "the session ended: " + status.getDescription() + "; try again")));
+        }
+
+        void end() {
+            Optional<InProcessServerCall> open;
+            Optional<RemotingRequest> watch;
+            synchronized (this) {
+                ended = true;
+                forgetFilters();
+                open = telemetry;
+                watch = watching;
+            }
+            watch.ifPresent(RemotingRequest::cancel);
+            open.ifPresent(call -> call.cancel(io.grpc.Status.CANCELLED));
+        }
+    }
+}

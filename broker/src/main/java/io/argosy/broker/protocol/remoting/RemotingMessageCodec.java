@@ -1,0 +1,346 @@
+package io.argosy.broker.protocol.remoting;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.Timestamp;
+import com.google.protobuf.UnsafeByteOperations;
+import io.argosy.broker.api.DeliveredMessage;
+import io.argosy.broker.log.RemotingMessageProperties;
+import io.argosy.proto.v1.ClassicPart;
+import io.argosy.proto.v1.ClassicProperty;
+import io.argosy.proto.v2.Encoding;
+import io.argosy.proto.v2.Message;
+import io.argosy.proto.v2.MessageType;
+import io.argosy.proto.v2.Resource;
+import io.argosy.proto.v2.SystemProperties;
+import io.argosy.server.remoting.RemotingProperties;
+import io.argosy.server.remoting.RemotingResponseCode;
+import io.argosy.server.remoting.RemotingRouteHandler;
+import io.argosy.wire.name.MessageAttributeRules;
+import io.argosy.wire.name.RemotingAttributeRules;
+import io.argosy.wire.name.ResourceNames;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.zip.CRC32;
+
+/**
+ * Converts between remoting messages and the stored format. That format is the message of gRPC clients, so both kinds
+ * of clients can read it. Data that has no field there is stored in a {@link ClassicPart}.
+ *
+ * <p>Remoting consumers read this layout: total size, magic, CRC of the body, queue ID, flag (4 each), queue offset,
+ * physical offset (8 each), system flag (4), born time (8), born host (8), store time (8), store host (8, or 20 with
+ * IPv6), reconsume times (4), prepared offset (8), body (4 + n), topic (1 + n), properties (2 + n).
+ */
+final class RemotingMessageCodec {
+
+    /** The system flag of a half message. */
+    static final int HALF = 4;
+
+    /** The system flag of a message whose store host is an IPv6 address. */
+    private static final int STORE_HOST_IPV6 = 1 << 5;
+
+    private static final int MAGIC = 0xDAA320A7;
+    private static final int FIXED_BYTES = 83;
+    private static final int PROPERTIES_BYTES_MAX = Short.MAX_VALUE;
+
+    /** The delay of each delay level, in seconds. */
+    private static final int[] LEVELS = {
+        1, 5, 10, 30, 60, 120, 180, 240, 300, 360, 420, 480, 540, 600, 1200, 1800, 3600, 7200
+    };
+
+    /**
+     * The properties that are not stored: they have their own fields, are generated on delivery, or would delay a
+     * forwarded message again.
+     */
+    private static final Set<String> NOT_KEPT = Set.of(
+            RemotingProperties.TAGS,
+            RemotingProperties.KEYS,
+            RemotingProperties.ID,
+            RemotingProperties.CLUSTER,
+            RemotingProperties.TRACE,
+            RemotingProperties.REGION,
+            "MIN_OFFSET",
+            "MAX_OFFSET",
+            "CONSUME_START_TIME",
+            RemotingProperties.DELAY,
+            RemotingProperties.DELAY_SECONDS,
+            RemotingProperties.DELAY_MILLIS,
+            RemotingProperties.DELIVER_MILLIS);
+
+    private static final Pattern ADDRESS =
+            Pattern.compile("(\\d{1,3})\\.(\\d{1,3})\\.(\\d{1,3})\\.(\\d{1,3}):(\\d{1,5})");
+
+    private RemotingMessageCodec() {}
+
+    /**
+     * A message as a remoting producer sent it.
+     *
+     * @param body the uncompressed body
+     * @param id the message ID to use if the client sent none
+     */
+    record SentMessage(
+            String topic,
+            int queueId,
+            int systemFlag,
+            long bornMillis,
+            String bornHost,
+            int flag,
+            int reconsumeTimes,
+            Map<String, String> properties,
+            ByteString body,
+            String id) {}
+
+    /**
+     * Converts a sent message to the stored format.
+     *
+     * @param ordered whether the topic requires a message group
+     * @throws RemotingResponseCode.RejectedException if the message is invalid
+     */
+    static Message store(SentMessage sent, boolean ordered, long nowMillis) {
+        Map<String, String> properties = sent.properties;
+        check(RemotingAttributeRules.size(sent.topic, RemotingProperties.encodedBytes(properties)));
+        SystemProperties.Builder system = SystemProperties.newBuilder()
+                .setMessageId(properties.getOrDefault(RemotingProperties.ID, sent.id))
+                .setBodyEncoding(Encoding.IDENTITY)
+                .setBornTimestamp(timestamp(sent.bornMillis))
+                .setBornHost(sent.bornHost)
+                .setQueueId(sent.queueId);
+        String tag = properties.getOrDefault(RemotingProperties.TAGS, "");
+        if (!tag.isEmpty()) {
+            check(RemotingAttributeRules.tag(tag));
+            system.setTag(tag);
+        }
+        for (String key : properties.getOrDefault(RemotingProperties.KEYS, "").split(" ", -1)) {
+            if (!key.isEmpty()) {
+                check(RemotingAttributeRules.key(key));
+                system.addKeys(key);
+            }
+        }
+        Optional<Long> delivery = deliveryMillis(properties, nowMillis);
+        if (delivery.isPresent() && properties.containsKey(RemotingProperties.CANCELS)) {
+            // Otherwise consumers would get both the cancellation and the message that it should cancel.
+            throw new RemotingResponseCode.RejectedException(
+                    RemotingResponseCode.ILLEGAL,
+                    "the property " + RemotingProperties.CANCELS
+                            + " is not supported; cancel a delayed message with 'argosy timer recall'");
+        }
+        if ((sent.systemFlag & HALF) != 0
+                && delivery.filter(millis -> millis > nowMillis).isPresent()) {
+            // RocketMQ 5.3.3 accepts such a message, and never delivers it.
+            throw new RemotingResponseCode.RejectedException(
+                    RemotingResponseCode.ILLEGAL,
+                    "a transactional message cannot have a timer or a delay level; remove it, or send the delayed"
+                            + " message from a consumer of the transactional message");
+        }
+        String group = ordered ? properties.getOrDefault(RemotingProperties.ORDER_KEY, "") : "";
+        if (ordered && group.isEmpty()) {
+            throw new RemotingResponseCode.RejectedException(
+                    RemotingResponseCode.ILLEGAL,
+                    "topic " + sent.topic + " is of type fifo and requires the property " + RemotingProperties.ORDER_KEY
+                            + " in each message, which names its message group; topics of type normal do not");
+        }
+        if ((sent.systemFlag & HALF) != 0) {
+            system.setMessageType(MessageType.TRANSACTION);
+        } else if (delivery.isPresent()) {
+            system.setMessageType(MessageType.DELAY).setDeliveryTimestamp(timestamp(delivery.get()));
+        } else {
+            system.setMessageType(ordered ? MessageType.FIFO : MessageType.NORMAL);
+        }
+        if (ordered) {
+            system.setMessageGroup(group);
+        }
+        ByteString body = sent.body;
+        if (body.isEmpty()) {
+            throw new RemotingResponseCode.RejectedException(RemotingResponseCode.ILLEGAL, "the body is empty");
+        }
+        Message.Builder message = Message.newBuilder()
+                .setTopic(Resource.newBuilder().setName(sent.topic))
+                .setBody(body);
+        ClassicPart.Builder own = ClassicPart.newBuilder().setFlag(sent.flag).setReconsumeTimes(sent.reconsumeTimes);
+        for (Map.Entry<String, String> property : properties.entrySet()) {
+            String name = property.getKey();
+            String value = property.getValue();
+            if (NOT_KEPT.contains(name) || (name.equals(RemotingProperties.WAIT) && value.equals("true"))) {
+                continue;
+            }
+            if (MessageAttributeRules.property(name, value).isEmpty()) {
+                message.putUserProperties(name, value);
+            } else {
+                own.addProperties(ClassicProperty.newBuilder().setName(name).setValue(value));
+            }
+        }
+        ClassicPart part = own.build();
+        if (!part.equals(ClassicPart.getDefaultInstance())) {
+            RemotingMessageProperties.set(message, part);
+        }
+        return message.setSystemProperties(system).build();
+    }
+
+    private static void check(Optional<MessageAttributeRules.Violation> rule) {
+        rule.ifPresent(broken -> {
+            throw new RemotingResponseCode.RejectedException(RemotingResponseCode.ILLEGAL, broken.reason());
+        });
+    }
+
+    static Timestamp timestamp(long millis) {
+        return Timestamp.newBuilder()
+                .setSeconds(Math.floorDiv(millis, 1000))
+                .setNanos((int) Math.floorMod(millis, 1000L) * 1_000_000)
+                .build();
+    }
+
+    static long millis(Timestamp timestamp) {
+        return timestamp.getSeconds() * 1000 + timestamp.getNanos() / 1_000_000;
+    }
+
+    private static Optional<Long> deliveryMillis(Map<String, String> properties, long nowMillis) {
+        long level = number(properties, RemotingProperties.DELAY);
+        if (level > 0) {
+            return Optional.of(nowMillis + levelMillis(level));
+        }
+        if (properties.containsKey(RemotingProperties.DELAY_SECONDS)) {
+            return Optional.of(nowMillis + number(properties, RemotingProperties.DELAY_SECONDS) * 1000);
+        }
+        if (properties.containsKey(RemotingProperties.DELAY_MILLIS)) {
+            return Optional.of(nowMillis + number(properties, RemotingProperties.DELAY_MILLIS));
+        }
+        return properties.containsKey(RemotingProperties.DELIVER_MILLIS)
+                ? Optional.of(number(properties, RemotingProperties.DELIVER_MILLIS))
+                : Optional.empty();
+    }
+
+    /** @param level the delay level, from 1; a level above the highest counts as the highest */
+    static long levelMillis(long level) {
+        return LEVELS[(int) Math.min(LEVELS.length, level) - 1] * 1000L;
+    }
+
+    private static long number(Map<String, String> properties, String name) {
+        String text = properties.getOrDefault(name, "0");
+        try {
+            return Long.parseLong(text.strip());
+        } catch (NumberFormatException e) {
+            throw new RemotingResponseCode.RejectedException(
+                    RemotingResponseCode.ILLEGAL, "the property " + name + " is not a number: " + text);
+        }
+    }
+
+    /** Returns all properties that a remoting consumer receives. */
+    static Map<String, String> properties(Message message, ClassicPart own, String cluster) {
+        SystemProperties system = message.getSystemProperties();
+        Map<String, String> properties = new LinkedHashMap<>();
+        properties.put(RemotingProperties.ID, system.getMessageId());
+        if (!system.getTag().isEmpty()) {
+            properties.put(RemotingProperties.TAGS, system.getTag());
+        }
+        if (system.getKeysCount() > 0) {
+            properties.put(RemotingProperties.KEYS, String.join(" ", system.getKeysList()));
+        }
+        if (!system.getMessageGroup().isEmpty()) {
+            properties.put(RemotingProperties.ORDER_KEY, system.getMessageGroup());
+        }
+        properties.put(RemotingProperties.CLUSTER, cluster);
+        properties.put(RemotingProperties.TRACE, "false");
+        properties.putAll(message.getUserPropertiesMap());
+        own.getPropertiesList().forEach(property -> properties.put(property.getName(), property.getValue()));
+        // Clients send a message that has this property as a half message, also when an application only forwards it.
+        properties.remove(RemotingProperties.HALF);
+        return properties;
+    }
+
+    /**
+     * Encodes a message for a remoting consumer.
+     *
+     * @param message the message, with a {@link ResponseDecompressor decompressed} body
+     * @param topic the topic under the name that the consumer uses
+     * @param systemFlag {@link #HALF} for a half message, and otherwise 0
+     * @param own the part of the message that only remoting clients use
+     */
+    static ByteString read(
+            Message message,
+            String topic,
+            Map<String, String> properties,
+            int systemFlag,
+            ClassicPart own,
+            OffsetMessageIds.Id id) {
+        HostAddress host = id.host();
+        SystemProperties system = message.getSystemProperties();
+        ByteString body = message.getBody();
+        byte[] name = topic.getBytes(UTF_8);
+        byte[] text = RemotingProperties.text(properties).getBytes(UTF_8);
+        if (text.length > PROPERTIES_BYTES_MAX) {
+            // gRPC clients can send more properties than fit. Only those that identify the message are then kept.
+            Map<String, String> few = new LinkedHashMap<>(properties);
+            few.keySet().removeAll(message.getUserPropertiesMap().keySet());
+            text = RemotingProperties.text(few).getBytes(UTF_8);
+            text = text.length > PROPERTIES_BYTES_MAX ? Arrays.copyOf(text, 0) : text;
+        }
+        int total = FIXED_BYTES + host.bytes().size() + body.size() + name.length + text.length;
+        ByteBuffer out = ByteBuffer.allocate(total);
+        CRC32 crc = new CRC32();
+        body.asReadOnlyByteBufferList().forEach(crc::update);
+        out.putInt(total).putInt(MAGIC).putInt((int) crc.getValue() & Integer.MAX_VALUE);
+        out.putInt(system.getQueueId()).putInt(own.getFlag());
+        out.putLong(system.getQueueOffset()).putLong(id.position());
+        out.putInt(host.isIpv6() ? systemFlag | STORE_HOST_IPV6 : systemFlag);
+        out.putLong(millis(system.getBornTimestamp()));
+        out.putLong(host(system.getBornHost()));
+        out.putLong(millis(system.getStoreTimestamp()));
+        host.bytes().copyTo(out);
+        out.putInt(own.getReconsumeTimes()).putLong(0);
+        out.putInt(body.size());
+        body.copyTo(out);
+        out.put((byte) name.length).put(name);
+        out.putShort((short) text.length).put(text);
+        return UnsafeByteOperations.unsafeWrap(out.flip());
+    }
+
+    /** Parses a delivered message, and adds its queue ID, offset and store time. */
+    static Message parse(DeliveredMessage delivered) {
+        CodedInputStream in = UnsafeByteOperations.unsafeWrap(delivered.bytes()).newCodedInput();
+        // Protobuf copies a read-only heap buffer as a whole. Aliasing only avoids a second copy of the body.
+        in.enableAliasing(true);
+        try {
+            Message.Builder message = Message.newBuilder().mergeFrom(in);
+            message.getSystemPropertiesBuilder()
+                    .setQueueId(delivered.facts().queueId())
+                    .setQueueOffset(delivered.facts().queueOffset())
+                    .setStoreTimestamp(timestamp(delivered.facts().storeTimestampMillis()));
+            return message.build();
+        } catch (IOException e) {
+            throw new IllegalStateException("a stored message cannot be parsed", e);
+        }
+    }
+
+    /** Encodes a message of a queue with all its properties. */
+    static ByteString read(Message message, String topic, OffsetMessageIds.Id id) {
+        ClassicPart own = RemotingMessageProperties.of(message);
+        return read(message, topic, properties(message, own, RemotingRouteHandler.CLUSTER), 0, own, id);
+    }
+
+    /** An IPv4 address (4 bytes) and a port (4); 0 for any other text, because no name is resolved. */
+    private static long host(String host) {
+        Matcher address = ADDRESS.matcher(host);
+        if (!address.matches()) {
+            return 0;
+        }
+        long bytes = 0;
+        for (int part = 1; part <= 4; part++) {
+            bytes = bytes << Byte.SIZE | (Integer.parseInt(address.group(part)) & 0xff);
+        }
+        return bytes << Integer.SIZE | Integer.parseInt(address.group(5));
+    }
+
+    /** Returns whether the topic is the retry topic of a consumer group. */
+    static boolean isRetry(String topic) {
+        return topic.startsWith(ResourceNames.RETRY_PREFIX);
+    }
+}

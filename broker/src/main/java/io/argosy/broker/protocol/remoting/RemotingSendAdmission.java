@@ -1,0 +1,101 @@
+package io.argosy.broker.protocol.remoting;
+
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.Caller;
+import io.argosy.broker.api.ErrorCode;
+import io.argosy.broker.leader.access.ClientAuthorizer;
+import io.argosy.broker.leader.core.MonotonicScheduler;
+import io.argosy.broker.leader.quota.TrafficDirection;
+import io.argosy.broker.leader.quota.UserQuota;
+import io.argosy.broker.leader.quota.UserQuotaRegistry;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.feature.FeatureLevel;
+import io.argosy.wire.access.AccessPermission.Action;
+import io.argosy.wire.access.AccessPermission.Resource;
+import io.argosy.wire.access.AuthenticationResult;
+import io.argosy.wire.auth.ClusterSecret;
+import io.argosy.wire.name.ResourceNames;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+
+/** Checks the sends and replies of remoting clients against the permissions and quotas that this replica knows. */
+public final class RemotingSendAdmission implements SendAdmission {
+
+    /** A remoting send times out after this time, so the leader would not let it wait longer for its quota. */
+    private static final long SEND_WAIT_NANOS_MAX = TimeUnit.SECONDS.toNanos(3);
+
+    private final ClientAuthorizer rights;
+    private final UserQuotaRegistry quotas;
+    private final ClusterSecret secret;
+    private final FeatureLevel features;
+    private final MonotonicScheduler timers;
+
+    private record Producer(String clientId, AuthenticationResult identity, String address) implements Caller {}
+
+    public RemotingSendAdmission(
+            ClientAuthorizer rights,
+            UserQuotaRegistry quotas,
+            ClusterSecret secret,
+            FeatureLevel features,
+            MonotonicScheduler timers) {
+        this.rights = rights;
+        this.quotas = quotas;
+        this.secret = secret;
+        this.features = features;
+        this.timers = timers;
+    }
+
+    @Override
+    public Optional<BrokerError> sendRejection(String user, String clientId, String address, String topic) {
+        Optional<String> illegalName = ResourceNames.topicProblem(topic);
+        if (illegalName.isPresent()) {
+            return Optional.of(new BrokerError(ErrorCode.ILLEGAL_TOPIC, illegalName.get()));
+        }
+        // The second check records the missing permission. The leader records it for a send that is let through.
+        if (!rights.mayWrite(user, topic)) {
+            try {
+                rights.require(new Producer(clientId, identity(user), address), Action.PUBLISH, Resource.TOPIC, topic);
+            } catch (BrokerError refusal) {
+                return Optional.of(refusal);
+            }
+        }
+        return quotaOf(user).flatMap(quota -> exhausted(quota));
+    }
+
+    /** A reply does not reach the leader, so each replica applies the quota to the replies that it receives. */
+    @Override
+    public Optional<BrokerError> chargeReply(String user, int bytes) {
+        return quotaOf(user).flatMap(quota -> {
+            Optional<BrokerError> rejection = exhausted(quota);
+            if (rejection.isEmpty()) {
+                quota.take(TrafficDirection.IN, 1, bytes, timers.nanoTime());
+            }
+            return rejection;
+        });
+    }
+
+    @Override
+    public List<byte[]> replyKeys() {
+        return secret.derive("reply addresses");
+    }
+
+    @Override
+    public boolean signsReplyAddresses() {
+        return features.isOn(Feature.SIGNED_REPLY_ADDRESSES);
+    }
+
+    private Optional<UserQuota> quotaOf(String user) {
+        return quotas.of(() -> identity(user));
+    }
+
+    private Optional<BrokerError> exhausted(UserQuota quota) {
+        return quota.exhausted(TrafficDirection.IN, timers.nanoTime())
+                .filter(usedUp -> usedUp.nanos() > SEND_WAIT_NANOS_MAX)
+                .map(usedUp -> quota.reject(usedUp.quota()));
+    }
+
+    private static AuthenticationResult identity(String user) {
+        return user.isEmpty() ? AuthenticationResult.NONE : new AuthenticationResult(user, "");
+    }
+}

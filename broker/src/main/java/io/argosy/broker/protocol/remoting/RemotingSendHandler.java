@@ -1,0 +1,167 @@
+package io.argosy.broker.protocol.remoting;
+
+import com.google.protobuf.ByteString;
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.ErrorCode;
+import io.argosy.broker.api.Publisher.MessageResult;
+import io.argosy.broker.api.Publisher.SendRequest;
+import io.argosy.server.listener.DecompressionRateLimiter;
+import io.argosy.server.remoting.RemotingProperties;
+import io.argosy.server.remoting.RemotingRequest;
+import io.argosy.server.remoting.RemotingResponseCode;
+import io.argosy.server.remoting.RequestCode;
+import io.argosy.wire.route.RouteSource;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+
+/** Handles the single and batch sends of remoting producers. */
+final class RemotingSendHandler {
+
+    private static final Duration TIMEOUT = Duration.ofSeconds(3);
+
+    /**
+     * The upper bits of the sender ID of a half message. The lower bits are a hash of the producer group and the topic.
+     */
+    private static final long HALVES = 0x7fff_ffffL << 32;
+
+    private final RouteSource routes;
+    private final InstantSource clock;
+
+    private final OffsetMessageIds ids;
+    private final SenderIdAllocator senders;
+    private final SendBackHandler retries;
+
+    private final SendAdmission gate;
+    private final ReplyAddressSigner replyAddresses;
+    private final SendUnpacker unpacker;
+
+    RemotingSendHandler(
+            RouteSource routes,
+            OffsetMessageIds ids,
+            SenderIdAllocator senders,
+            SendBackHandler retries,
+            SendAdmission gate,
+            InstantSource clock) {
+        this.gate = gate;
+        this.replyAddresses = new ReplyAddressSigner(gate::replyKeys, gate::signsReplyAddresses);
+        this.unpacker =
+                new SendUnpacker(new DecompressionRateLimiter(() -> TimeUnit.MILLISECONDS.toNanos(clock.millis())));
+        this.ids = ids;
+        this.senders = senders;
+        this.retries = retries;
+        this.routes = routes;
+
+        this.clock = clock;
+    }
+
+    void send(RemotingRequest request) {
+
+        String topic = request.text("topic");
+        String group = request.text("producerGroup");
+        String fullTopic = request.full(topic);
+        String clientId = request.clientId(RemotingClientSessions.producer(group));
+        Optional<BrokerError> rejection = gate.sendRejection(request.user, clientId, request.address(), fullTopic);
+        if (rejection.isPresent()) {
+            RemotingApiCall.rejectLocally(request, rejection.get());
+            return;
+        }
+        boolean batch = RequestCode.SEND_BATCH.matches(request.frame)
+                || request.textOr("batch", "").equals("true");
+        int systemFlag = (int) request.numberOr("sysFlag", 0);
+        long nowMillis = clock.millis();
+        Map<String, String> properties = RemotingProperties.parse(request.textOr("properties", ""));
+        replyAddresses.sign(request.user, properties);
+        RemotingMessageCodec.SentMessage sent = new RemotingMessageCodec.SentMessage(
+                topic,
+                (int) Math.max(0, request.numberOr("queueId", 0)),
+                systemFlag,
+                request.numberOr("bornTimestamp", 0),
+                request.address(),
+                (int) request.numberOr("flag", 0),
+                (int) request.numberOr("reconsumeTimes", 0),
+                properties,
+                batch ? request.frame.body() : unpacker.body(request, systemFlag),
+                batch || !properties.containsKey(RemotingProperties.ID)
+                        ? UUID.randomUUID().toString()
+                        : "");
+        boolean ordered = routes.isFifo(fullTopic);
+        SendRequestBuilder messages = new SendRequestBuilder();
+        Consumer<RemotingMessageCodec.SentMessage> convert = each -> {
+            var message = RemotingMessageCodec.store(each, ordered, nowMillis);
+            messages.add(
+                    gate.signsReplyAddresses()
+                            ? ReplyHandler.withBrokerGroup(message, each.properties(), routes)
+                            : message);
+        };
+        if (batch) {
+            unpacker.split(request, sent, convert);
+        } else {
+            convert.accept(sent);
+        }
+        long retriesMax = request.numberOr("maxReconsumeTimes", Long.MAX_VALUE);
+        if (!batch && retries.deadLetterIfExhausted(request, sent, retriesMax, messages.first())) {
+            return;
+        }
+        SendRequest send = messages.build(
+                (systemFlag & RemotingMessageCodec.HALF) == 0
+                        ? senders.of(messages.ids())
+                        : senderOfHalf(group, sent, messages.ids()));
+        // The callback must not keep the messages in memory: only the call's request is charged.
+        int sentQueueId = sent.queueId();
+        new RemotingApiCall(request, RemotingClientSessions.producer(group), TIMEOUT)
+                .invoke(BrokerApi::send, send, result -> answer(request, topic, sentQueueId, result.messages()));
+    }
+
+    /**
+     * Returns the same sender ID for each attempt to send a half message, because status checks would commit both of
+     * two copies. A message that the application deliberately sends again is recognized by a property, and is not
+     * deduplicated.
+     */
+    private long senderOfHalf(String group, RemotingMessageCodec.SentMessage half, List<String> ids) {
+        return RemotingMessageIds.isRecent(half.properties().getOrDefault(RemotingProperties.ID, ""), half.bornMillis())
+                        && !half.properties().containsKey(RemotingProperties.SENT_BEFORE)
+                ? HALVES | Integer.toUnsignedLong((group + '\n' + half.topic()).hashCode())
+                : senders.of(ids);
+    }
+
+    private void answer(RemotingRequest request, String topic, int sentQueueId, List<MessageResult> results) {
+        for (MessageResult result : results) {
+            if (result.error().isPresent()) {
+                BrokerError error = result.error().get();
+                // NOT_FOUND means that the queue does not exist. After ERROR, a producer retries on another queue.
+                request.respond(
+                        error.code() == ErrorCode.NOT_FOUND
+                                ? RemotingResponseCode.ERROR
+                                : RemotingApiCall.responseCode(error),
+                        error.text());
+                return;
+            }
+        }
+        MessageResult first = results.get(0);
+        int queueId = first.queueId() == BrokerApi.UNKNOWN_QUEUE ? sentQueueId : first.queueId();
+        Map<String, String> fields = new HashMap<>();
+        var offsetIds = results.stream().map(result -> ids.ofSent(request, topic, queueId, result));
+        fields.put("msgId", offsetIds.map(OffsetMessageIds.Id::text).collect(Collectors.joining(",")));
+        fields.put("queueId", Integer.toString(queueId));
+        fields.put("queueOffset", Long.toString(first.offset()));
+        first.transactionId().flatMap(TransactionCheckSender::halfMessage).ifPresent(half -> {
+            // The client returns both values when it ends the transaction.
+            fields.put("msgId", ids.ofPending(request, half.ticket()).text());
+            fields.put("queueOffset", Long.toString(half.topicId()));
+        });
+        fields.put(
+                "transactionId", ByteString.copyFrom(first.messageId().slice()).toStringUtf8());
+        first.recallHandle().ifPresent(handle -> fields.put("recallHandle", handle));
+        fields.put(RemotingProperties.REGION, "DefaultRegion");
+        fields.put(RemotingProperties.TRACE, "false");
+        request.done(fields);
+    }
+}

@@ -1,0 +1,95 @@
+package io.argosy.broker.protocol.remoting;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.argosy.server.remoting.RemotingProperties;
+import io.argosy.server.remoting.RemotingResponseCode;
+import io.argosy.wire.auth.Hmac;
+import java.security.MessageDigest;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Creates and verifies the address to which a reply is sent, which a request carries in {@code REPLY_TO_CLIENT}.
+ *
+ * <p>The address of a client with a user is {@code argosy-user=USER;token=TOKEN;CLIENT}. The token is a signature of the
+ * user, the client ID and the request's correlation ID, so only a consumer that has read the request can reply. The
+ * address of a client without a user is its client ID.
+ *
+ * <p>During a rolling upgrade, addresses have no token, because older replicas would take it for a part of the client ID.
+ */
+final class ReplyAddressSigner {
+
+    private static final String USER = "argosy-user=";
+    private static final Pattern WITH_USER =
+            Pattern.compile(USER + "([^;]*);(?:token=([0-9a-f]+);)?(.*)", Pattern.DOTALL);
+
+    private static final String CORRELATION_ID = "CORRELATION_ID";
+    private static final int TOKEN_BYTES = 16;
+
+    private final Supplier<List<byte[]>> keys;
+    private final BooleanSupplier signs;
+
+    /**
+     * @param keys the signing keys, oldest first; there are two while the cluster secret is rotated
+     * @param signs whether addresses get a token and need one
+     */
+    ReplyAddressSigner(Supplier<List<byte[]>> keys, BooleanSupplier signs) {
+        this.keys = keys;
+        this.signs = signs;
+    }
+
+    /** Replaces the client ID in a request with a reply address. A forwarded request keeps its address. */
+    void sign(String user, Map<String, String> properties) {
+        String client = properties.get(RemotingProperties.REPLY_TO);
+        if (client != null && !user.isEmpty() && !client.startsWith(USER)) {
+            // During a rotation, some brokers do not have the newer key yet.
+            String token = signs.getAsBoolean()
+                    ? "token=" + token(keys.get().get(0), new RemotingClientIdentity(user, client), properties) + ';'
+                    : "";
+            properties.put(RemotingProperties.REPLY_TO, USER + user + ';' + token + client);
+        }
+    }
+
+    /**
+     * Returns the client to which a reply is addressed.
+     *
+     * @throws RemotingResponseCode.RejectedException if the address is missing, or was not issued for the reply's correlation ID
+     */
+    RemotingClientIdentity verify(Map<String, String> properties) {
+        String address = properties.get(RemotingProperties.REPLY_TO);
+        if (address == null) {
+            throw RemotingResponseCode.illegal(
+                    "the property " + RemotingProperties.REPLY_TO + " does not identify the requesting client");
+        }
+        Matcher parts = WITH_USER.matcher(address);
+        if (!parts.matches()) {
+            return new RemotingClientIdentity("", address);
+        }
+        RemotingClientIdentity client = new RemotingClientIdentity(parts.group(1), parts.group(3));
+        if (!signs.getAsBoolean()) {
+            return client;
+        }
+        byte[] given = String.valueOf(parts.group(2)).getBytes(UTF_8);
+        if (keys.get().stream()
+                .noneMatch(key ->
+                        MessageDigest.isEqual(token(key, client, properties).getBytes(UTF_8), given))) {
+            throw new RemotingResponseCode.RejectedException(
+                    RemotingResponseCode.NO_PERMISSION,
+                    "the reply address is not valid: copy the properties " + RemotingProperties.REPLY_TO + " and "
+                            + CORRELATION_ID + " from the request, as MessageUtil.createReplyMessage does");
+        }
+        return client;
+    }
+
+    private static String token(byte[] key, RemotingClientIdentity client, Map<String, String> properties) {
+        // No property value contains this separator.
+        String signed = String.join("\2", client.user(), client.name(), properties.getOrDefault(CORRELATION_ID, ""));
+        return HexFormat.of().formatHex(Hmac.SHA256.sign(key, signed.getBytes(UTF_8)), 0, TOKEN_BYTES);
+    }
+}

@@ -1,0 +1,71 @@
+package io.argosy.broker.protocol.remoting;
+
+import io.argosy.server.remoting.RemotingRouteHandler;
+import io.argosy.wire.route.RouteSource;
+import io.argosy.wire.route.RouteSource.Replica;
+import io.grpc.netty.shaded.io.netty.util.NetUtil;
+import java.net.Inet4Address;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The store host that messages name: an IP address and a port. Clients connect to it to send a message
+ * back or to look one up, and tools compare it with the master address of the route. It is therefore the advertised
+ * address of the replica that routes name as master. Any thread.
+ */
+final class StoreHostResolver {
+
+    static final long REFRESH_MILLIS = Duration.ofSeconds(30).toMillis();
+
+    private final RouteSource routes;
+    private final HostResolver resolver;
+    private final InstantSource clock;
+
+    // Guarded by this: network threads read the cache for each response, and cannot wait for another thread.
+    private String host = "";
+    private Optional<InetAddress> address = Optional.empty();
+    private long refreshAtMillis;
+
+    StoreHostResolver(RouteSource routes, HostResolver resolver, InstantSource clock) {
+        this.routes = routes;
+        this.resolver = resolver;
+        this.clock = clock;
+    }
+
+    /** Returns the master's address, preferably IPv4; empty while its host name is not resolved. */
+    Optional<HostAddress> advertised() {
+        List<RouteSource.BrokerGroup> own = routes.ownGroups();
+        if (own.isEmpty() || own.get(0).replicas().isEmpty()) {
+            return Optional.empty();
+        }
+        Replica master = RemotingRouteHandler.first(own.get(0));
+        return addressOf(master.clientHost()).map(known -> HostAddress.of(known, master.clientPort()));
+    }
+
+    private synchronized Optional<InetAddress> addressOf(String name) {
+        long nowMillis = clock.millis();
+        if (!name.equals(host)) {
+            host = name;
+            address = Optional.ofNullable(NetUtil.createInetAddressFromIpAddressString(name));
+            refreshAtMillis = address.isEmpty() ? nowMillis : Long.MAX_VALUE;
+        }
+        if (nowMillis >= refreshAtMillis) {
+            refreshAtMillis = nowMillis + REFRESH_MILLIS;
+            var unused = resolver.resolve(name).thenAccept(addresses -> resolved(name, addresses));
+        }
+        return address;
+    }
+
+    /** Stores the result of a DNS lookup. After a failed lookup, the previous address is kept. */
+    private synchronized void resolved(String name, List<InetAddress> addresses) {
+        if (name.equals(host) && !addresses.isEmpty()) {
+            address = addresses.stream()
+                    .filter(Inet4Address.class::isInstance)
+                    .findFirst()
+                    .or(() -> Optional.of(addresses.get(0)));
+        }
+    }
+}

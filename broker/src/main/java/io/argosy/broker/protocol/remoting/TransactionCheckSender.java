@@ -1,0 +1,57 @@
+package io.argosy.broker.protocol.remoting;
+
+import com.google.protobuf.ByteString;
+import io.argosy.broker.api.RecallHandle;
+import io.argosy.broker.log.RemotingMessageProperties;
+import io.argosy.proto.v1.ClassicPart;
+import io.argosy.proto.v2.Message;
+import io.argosy.proto.v2.RecoverOrphanedTransactionCommand;
+import io.argosy.server.remoting.RemotingConnection;
+import io.argosy.server.remoting.RemotingProperties;
+import io.argosy.server.remoting.RemotingRouteHandler;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+
+/** Sends transaction status checks to remoting producers. */
+final class TransactionCheckSender {
+
+    private static final int CHECK = 39;
+
+    private TransactionCheckSender() {}
+
+    /** Returns the topic ID and ticket in the transaction ID of a half message; empty for any other text. */
+    static Optional<RecallHandle> halfMessage(String transactionId) {
+        return RecallHandle.decode(transactionId).filter(handle -> handle.dueMillis() == 0);
+    }
+
+    static void sendCheck(
+            RemotingConnection producer, OffsetMessageIds ids, RecoverOrphanedTransactionCommand question) {
+        Message message = question.getMessage();
+        String topic = message.getTopic().getName();
+        ClassicPart own = RemotingMessageProperties.of(message);
+        halfMessage(question.getTransactionId()).ifPresent(half -> {
+            String id = message.getSystemProperties().getMessageId();
+            OffsetMessageIds.Id offsetId = ids.ofChecked(producer, half.ticket());
+            Map<String, String> properties =
+                    RemotingMessageCodec.properties(message, own, RemotingRouteHandler.CLUSTER);
+            properties.put(RemotingProperties.HALF, "true");
+            Map<String, String> fields = new HashMap<>();
+            fields.put("topic", topic);
+            fields.put("tranStateTableOffset", Long.toString(half.topicId()));
+            fields.put("commitLogOffset", Long.toString(offsetId.position()));
+            fields.put("msgId", id);
+            fields.put("transactionId", id);
+            fields.put("offsetMsgId", offsetId.text());
+            // The body may be compressed, because a gRPC client can send a message under the name of this group.
+            ByteString body = RemotingMessageCodec.read(
+                    ResponseDecompressor.inflateOne(message),
+                    topic,
+                    properties,
+                    RemotingMessageCodec.HALF,
+                    own,
+                    offsetId);
+            producer.sendOneWay(CHECK, fields, body);
+        });
+    }
+}

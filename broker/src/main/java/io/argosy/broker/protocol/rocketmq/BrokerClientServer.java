@@ -1,0 +1,272 @@
+package io.argosy.broker.protocol.rocketmq;
+
+import io.argosy.broker.leader.access.ClientAuthorizer;
+import io.argosy.broker.leader.core.Leadership;
+import io.argosy.broker.leader.core.MonotonicScheduler;
+import io.argosy.broker.leader.quota.UserQuotaRegistry;
+import io.argosy.broker.leader.session.ClientRegistry;
+import io.argosy.broker.protocol.remoting.RemotingHandlers;
+import io.argosy.proto.v1.CallsGrpc;
+import io.argosy.proto.v1.ClassicGrpc;
+import io.argosy.proto.v2.Status;
+import io.argosy.raft.ReplicaId;
+import io.argosy.server.forwarding.BrokerGroupForwarder;
+import io.argosy.server.listener.ArrivalTimeInterceptor;
+import io.argosy.server.listener.ClientLimits;
+import io.argosy.server.listener.ClientListenerFactory;
+import io.argosy.server.listener.ClientPortTls;
+import io.argosy.server.listener.NonGrpcProtocol;
+import io.argosy.server.remoting.RemotingDispatcher;
+import io.argosy.server.rocketmq.ClientGrpcServiceFactory;
+import io.argosy.server.rocketmq.HeaderAuthResult;
+import io.argosy.server.rocketmq.RouteAndHeartbeatHandler;
+import io.argosy.server.session.ClientRejectionCache;
+import io.argosy.server.session.ClientSettingsNegotiator;
+import io.argosy.server.session.DelayedActionScheduler;
+import io.argosy.server.session.TelemetryStreamHandler;
+import io.argosy.wire.access.AuthenticationResult;
+import io.argosy.wire.auth.PeerProver;
+import io.argosy.wire.grpc.ProtobufFieldLimit;
+import io.argosy.wire.name.Namespaces;
+import io.argosy.wire.protocol.ClientHeaders;
+import io.argosy.wire.protocol.ClientRpcMethod;
+import io.argosy.wire.route.DescribeClusterService;
+import io.argosy.wire.route.RouteEncoder;
+import io.argosy.wire.route.RouteSource;
+import io.grpc.Server;
+import io.grpc.ServerInterceptors;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * Assembles the broker's client-facing server: the gRPC and remoting services, and the forwarding of calls to the
+ * leader. Register {@link #relayService} on the authenticated peer port, then call {@link #start}.
+ */
+public final class BrokerClientServer implements AutoCloseable {
+
+    /** The maximum frame size between replicas: the largest request plus the relay's envelope. */
+    public static final int RELAY_FRAME_BYTES_MAX = 8 << 20;
+
+    private final ClientCallRouter router;
+    private final BrokerGroupForwarder onward;
+    private final ForwardedProducerTracker passed;
+    private final RelayService relayService;
+    private final ClientLivenessReporter reports;
+    private final TransactionCheckPoller askedProducers;
+    private final ClientPortController listener;
+    private final TelemetryStreamHandler telemetry;
+    private final TransactionCheckDispatcher statusChecks;
+    private final Map<ReplicaId, RelayConnection> links = new ConcurrentHashMap<>();
+    private final Dependencies parts;
+
+    /**
+     * The dependencies of the server.
+     *
+     * @param listen the address of the client port
+     * @param leaderCalls the methods by bare name, such as {@code SendMessage}; other methods are rejected as
+     *     UNSUPPORTED
+     * @param namespaces supplies the isolated client namespaces; called on any thread
+     * @param quotas used here for connection quotas; the leader's handlers enforce the other quotas
+     * @param peers resolves the peer port addresses of the other replicas
+     * @param prover authenticates to the other replicas with the cluster secret
+     * @param othersMayLead whether the other replicas are enough to elect a leader
+     * @param remoting the dependencies of the remoting protocol; empty if it is disabled
+     * @param moreServices additional services on the client port
+     */
+    public record Dependencies(
+            InetSocketAddress listen,
+            ClientPortTls tls,
+            Leadership leadership,
+            RouteSource routes,
+            Map<String, LeaderMethod> leaderCalls,
+            ClientRegistry clients,
+            ClientAuthorizer rights,
+            Supplier<Namespaces> namespaces,
+            UserQuotaRegistry quotas,
+            ClientSettingsNegotiator settings,
+            Function<ReplicaId, Optional<InetSocketAddress>> peers,
+            PeerProver prover,
+            RelayLimits limits,
+            ClientLimits clientLimits,
+            MonotonicScheduler timers,
+            InstantSource clock,
+            StartupCatchUpStatus catchUp,
+            BooleanSupplier othersMayLead,
+            Optional<RemotingHandlers.Dependencies> remoting,
+            List<StreamService> moreServices) {
+        public Dependencies {
+            leaderCalls = Map.copyOf(leaderCalls);
+            moreServices = List.copyOf(moreServices);
+        }
+    }
+
+    public BrokerClientServer(Dependencies parts) {
+        this.parts = parts;
+        MonotonicScheduler timers = parts.timers();
+        DelayedActionScheduler later = (delay, action) -> timers.schedule(delay.toNanos(), action);
+        ClientRejectionCache refused =
+                new ClientRejectionCache(new ClientRejectionNotifier(this::connected, this::link, timers), later);
+        ClientIdLimiter newClients = new ClientIdLimiter(parts.clients());
+        telemetry = new TelemetryStreamHandler(
+                parts.settings(),
+                parts.clients(),
+                new BrokerSessionAuthorizer(parts.rights(), parts.quotas(), newClients),
+                parts.namespaces(),
+                refused,
+                later);
+        RouteAndHeartbeatHandler localCalls = new RouteAndHeartbeatHandler(new RouteEncoder(parts.routes()), telemetry);
+        router = new ClientCallRouter(parts, localCalls, newClients, this::link);
+        reports = new ClientLivenessReporter(parts, this::link, this::connected);
+        onward = new BrokerGroupForwarder(parts.tls(), timers::nanoTime);
+        passed = new ForwardedProducerTracker(parts.clock());
+        ClientGrpcServiceFactory calls =
+                new ClientGrpcServiceFactory(this::admit, parts.namespaces(), parts.clock(), timers::nanoTime);
+        ServerServiceDefinition messaging = calls.messagingService(
+                new RelayedTransactionVerifier(new CrossGroupCallRouter(parts.routes(), onward, passed, router)),
+                telemetry);
+        ServerServiceDefinition own = calls.service(new CallsGrpc.CallsImplBase() {}, router);
+
+        RemotingDispatcher.Dependencies server = new RemotingDispatcher.Dependencies(
+                List.of(messaging, own, calls.service(new ClassicGrpc.ClassicImplBase() {}, router)),
+                parts.routes(),
+                parts.namespaces(),
+                parts.rights(),
+                parts.clock());
+        Optional<RemotingHandlers> classic =
+                parts.remoting().map(broker -> new RemotingHandlers(server, broker, ForwardingBrokerApi::new));
+        statusChecks = new TransactionCheckDispatcher(
+                classic.map(remoting -> remoting.producers(telemetry)).orElse(telemetry), timers);
+        relayService = new RelayService(parts, refused, statusChecks);
+        askedProducers = new TransactionCheckPoller(parts.leadership(), statusChecks, this::link, timers);
+        listener = new ClientPortController(
+                parts.listen(),
+                address -> server(address, classic.map(RemotingHandlers::protocol), List.of(messaging, own)),
+                parts.leadership(),
+                parts.catchUp(),
+                parts.othersMayLead(),
+                () -> {
+                    router.portClosed();
+                    telemetry.completeAll();
+                    parts.moreServices().forEach(StreamService::endStreams);
+                },
+                timers);
+    }
+
+    private HeaderAuthResult admit(ClientRpcMethod method, ClientHeaders headers) {
+        ClientAuthorizer rights = parts.rights();
+        AuthenticationResult identity =
+                parts.remoting().isPresent() && RelayedTransactionVerifier.isRelayed(method, headers)
+                        ? rights.identifyRelayed(headers)
+                        : rights.identify(headers);
+        Optional<Status> rejection = rights.identityError(identity).map(why -> ErrorStatuses.of(why));
+        return new HeaderAuthResult(identity, rejection.isPresent(), rejection);
+    }
+
+    private Server server(
+            InetSocketAddress address, Optional<NonGrpcProtocol> classic, List<ServerServiceDefinition> calls) {
+        StreamAdmissionInterceptor guard = new StreamAdmissionInterceptor(parts.rights());
+        NettyServerBuilder builder = ClientListenerFactory.builder(address, parts.tls(), parts.clientLimits(), classic)
+                .intercept(new ArrivalTimeInterceptor(parts.clock()))
+                .addServices(calls)
+                .addService(ClientListenerFactory.withSmallRequests(new DescribeClusterService(parts.routes())));
+        parts.moreServices()
+                .forEach(service -> builder.addService(
+                        ServerInterceptors.intercept(ProtobufFieldLimit.applyTo(service.definition()), guard)));
+        return builder.build();
+    }
+
+    /** Returns the replicas that the route table reports as connected and whose peer address is known. */
+    private List<ReplicaId> connected() {
+        return parts.routes.ownGroups().stream()
+                .flatMap(group -> group.replicas().stream())
+                .filter(RouteSource.Replica::connected)
+                .map(replica -> new ReplicaId(replica.id()))
+                .filter(id -> parts.peers.apply(id).isPresent())
+                .toList();
+    }
+
+    public ForwardedProducerTracker passedProducers() {
+        return passed;
+    }
+
+    private RelayConnection link(ReplicaId id) {
+        return links.computeIfAbsent(id, this::connect);
+    }
+
+    /** Creates the link to a replica. The channel connects lazily, on its first call. */
+    private RelayConnection connect(ReplicaId id) {
+        InetSocketAddress address =
+                parts.peers.apply(id).orElseThrow(() -> new IllegalStateException("no peer address for replica " + id));
+        return new RelayConnection(parts.prover.connect(address, RELAY_FRAME_BYTES_MAX), parts.prover);
+    }
+
+    /**
+     * Returns the relay service for the peer port, which must authenticate callers and accept frames of
+     * {@link #RELAY_FRAME_BYTES_MAX}.
+     */
+    public ServerServiceDefinition relayService() {
+        return relayService.definition();
+    }
+
+    /** Returns the telemetry streams, through which the broker sends commands to clients. */
+    public TelemetryStreamHandler telemetry() {
+        return telemetry;
+    }
+
+    /** Returns the dispatcher of transaction status checks. */
+    public TransactionCheckDispatcher statusChecks() {
+        return statusChecks;
+    }
+
+    /** @throws IOException if the client port cannot be bound */
+    public void start() throws IOException {
+        listener.start();
+        reports.start();
+        askedProducers.start();
+    }
+
+    /** Returns the bound port, which the system chooses if the configured port is 0. */
+    public int port() {
+        return listener.port();
+    }
+
+    /** Returns whether clients can connect now. */
+    public boolean isOpen() {
+        return listener.isOpen();
+    }
+
+    /** Returns the total size of the calls that wait for a leader. */
+    public long heldBytes() {
+        return router.heldBytes().taken();
+    }
+
+    /** Closes the client port, as the first step of a graceful shutdown. In-flight calls may finish. */
+    public void closeListener() {
+        listener.close();
+    }
+
+    /** Waits at most the given time for in-flight calls, as the second step of a graceful shutdown. */
+    public void awaitDrained(Duration patience) throws InterruptedException {
+        listener.awaitDrained(patience);
+    }
+
+    @Override
+    public void close() {
+        reports.stop();
+        askedProducers.stop();
+        listener.closeNow();
+        links.values().forEach(RelayConnection::close);
+        onward.close();
+    }
+}

@@ -1,0 +1,52 @@
+package io.argosy.broker.protocol.rocketmq;
+
+import io.argosy.broker.leader.access.ClientAuthorizer;
+import io.argosy.broker.leader.quota.UserQuotaRegistry;
+import io.argosy.proto.v2.Status;
+import io.argosy.server.listener.ClientConnection;
+import io.argosy.server.session.ClientKey;
+import io.argosy.server.session.ClientSessionAuthorizer;
+import io.argosy.wire.access.AuthenticationResult;
+import io.argosy.wire.access.Quota;
+import io.argosy.wire.protocol.ClientHeaders;
+import java.util.Optional;
+
+/** Checks a client session against the user's permissions, client ID limits and connection quota. */
+record BrokerSessionAuthorizer(ClientAuthorizer rights, UserQuotaRegistry quotas, ClientIdLimiter newClients)
+        implements ClientSessionAuthorizer {
+
+    @Override
+    public AuthenticationResult identify(ClientHeaders headers) {
+        return rights.identify(headers);
+    }
+
+    @Override
+    public boolean isUnauthenticated(ClientHeaders headers) {
+        return rights.identityError(identify(headers)).isPresent();
+    }
+
+    @Override
+    public Optional<Status> problem(ClientHeaders headers, ClientConnection connection, AccessClaim claim) {
+        return rights.problem(headers, connection.address(), claim)
+                .or(() -> newClients.problem(
+                        ClientKey.of(identify(headers), headers.clientId()), connection, headers.forwarded()))
+                .map(ErrorStatuses::of);
+    }
+
+    @Override
+    public Optional<Status> routeProblem(ClientHeaders headers, ClientConnection connection, String topic) {
+        return rights.routeProblem(headers, connection.address(), topic).map(ErrorStatuses::of);
+    }
+
+    @Override
+    public Optional<Status> connectionProblem(ClientHeaders headers, ClientConnection connection) {
+        return quotas.of(() -> identify(headers))
+                .filter(quota -> !quota.admits(connection))
+                .map(quota -> ErrorStatuses.of(quota.reject(Quota.CONNECTIONS)));
+    }
+
+    @Override
+    public boolean ignoresKeys() {
+        return rights.ignoresKeys();
+    }
+}

@@ -1,0 +1,150 @@
+package io.argosy.broker.protocol.rocketmq;
+
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.leader.core.Leadership;
+import io.argosy.broker.leader.core.MonotonicScheduler;
+import io.argosy.broker.leader.quota.UserQuota;
+import io.argosy.broker.leader.quota.UserQuotaRegistry;
+import io.argosy.proto.v2.Code;
+import io.argosy.raft.ReplicaId;
+import io.argosy.server.listener.ByteBudget;
+import io.argosy.server.listener.ClientConnection;
+import io.argosy.server.rocketmq.IncomingCall;
+import io.argosy.server.rocketmq.RouteAndHeartbeatHandler;
+import io.argosy.server.session.ClientKey;
+import io.argosy.wire.access.AuthenticationResult;
+import io.argosy.wire.access.Quota;
+import io.argosy.wire.protocol.ClientRpcMethod;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/**
+ * Routes every client call. It answers the calls that any replica can serve, dispatches the others to the leader, and
+ * immediately rejects unsupported methods.
+ */
+final class ClientCallRouter implements Consumer<IncomingCall> {
+
+    private final BrokerClientServer.Dependencies parts;
+    private final RouteAndHeartbeatHandler localCalls;
+    private final ClientIdLimiter newClients;
+    private final Function<ReplicaId, RelayConnection> links;
+    private final ByteBudget heldBytes;
+    private final ConcurrentHashMap<ClientConnection, ConnectionCallDispatcher> lanes = new ConcurrentHashMap<>();
+
+    ClientCallRouter(
+            BrokerClientServer.Dependencies parts,
+            RouteAndHeartbeatHandler localCalls,
+            ClientIdLimiter newClients,
+            Function<ReplicaId, RelayConnection> links) {
+        this.parts = parts;
+        this.localCalls = localCalls;
+        this.newClients = newClients;
+        this.links = links;
+        this.heldBytes = new ByteBudget(parts.limits().heldBytesMax(), 0);
+        leadership()
+                .onChange(() -> timers().schedule(0, () -> lanes.values().forEach(ConnectionCallDispatcher::drain)));
+    }
+
+    @Override
+    public void accept(IncomingCall call) {
+        AuthenticationResult identity = call.identity();
+        String client = ClientKey.of(identity, call.headers().clientId());
+        if (localCalls.answer(call)) {
+            noteConsumer(call, identity, client);
+            return;
+        }
+        LeaderMethod method = parts.leaderCalls().get(call.method().bareName());
+        if (method == null) {
+            call.reject(Code.UNSUPPORTED, call.method().bareName() + " is not supported by this version");
+            return;
+        }
+        ClientConnection connection = call.connection();
+        // The clients of a name server share its connection, whether or not they are authenticated.
+        if (identity.isRemoteDenied() || !parts.clients().touchAgain(client, connection)) {
+            Optional<BrokerError> problem = parts.rights()
+                    .identityError(identity)
+                    .or(() -> newClients.problem(
+                            client, connection, call.headers().forwarded()));
+            if (problem.isPresent()) {
+                call.reject(
+                        ErrorStatuses.code(problem.get().code()), problem.get().text());
+                return;
+            }
+            newClients.arrived(client, connection);
+        }
+        Optional<UserQuota> quota = parts.quotas().of(() -> identity);
+        if (quota.isPresent() && !quota.get().admits(connection)) {
+            BrokerError refusal = quota.get().reject(Quota.CONNECTIONS);
+            // Delay the rejection, because some clients retry immediately.
+            timers().schedule(
+                            UserQuotaRegistry.REJECT_DELAY_NANOS,
+                            () -> call.reject(ErrorStatuses.code(refusal.code()), refusal.text()));
+            return;
+        }
+        lane(connection).accept(call, identity, method);
+    }
+
+    /** Tracks the signs of a consumer's shutdown, because a closing consumer may wait for its pending receives. */
+    private void noteConsumer(IncomingCall call, AuthenticationResult identity, String client) {
+        if (call.method() != ClientRpcMethod.QUERY_ASSIGNMENT
+                && call.method() != ClientRpcMethod.NOTIFY_CLIENT_TERMINATION) {
+            return;
+        }
+        if (parts.rights().identityError(identity).isPresent()) {
+            return;
+        }
+        if (call.method() == ClientRpcMethod.QUERY_ASSIGNMENT) {
+            lane(call.connection()).closingConsumers().queried(client);
+        } else {
+            lane(call.connection()).endReceives(client);
+        }
+    }
+
+    private ConnectionCallDispatcher lane(ClientConnection connection) {
+        ConnectionCallDispatcher known = lanes.get(connection);
+        if (known != null) {
+            return known;
+        }
+        ConnectionCallDispatcher lane = lanes.computeIfAbsent(connection, c -> new ConnectionCallDispatcher(this));
+        // If two first calls race, the callback is registered twice, which is harmless.
+        connection.onClosed(() -> {
+            lanes.remove(connection, lane);
+            lane.close();
+        });
+        return lane;
+    }
+
+    /**
+     * Called after clients were told to connect elsewhere. Calls without a leader are then rejected immediately, so
+     * that clients retry at another replica.
+     */
+    void portClosed() {
+        lanes.values().forEach(ConnectionCallDispatcher::leave);
+    }
+
+    RelayStream relayTo(ReplicaId leader, ConnectionCallDispatcher lane) {
+        return new RelayStream(leader, lane, links.apply(leader), timers());
+    }
+
+    Leadership leadership() {
+        return parts.leadership();
+    }
+
+    MonotonicScheduler timers() {
+        return parts.timers();
+    }
+
+    long nanoTime() {
+        return timers().nanoTime();
+    }
+
+    RelayLimits limits() {
+        return parts.limits();
+    }
+
+    ByteBudget heldBytes() {
+        return heldBytes;
+    }
+}

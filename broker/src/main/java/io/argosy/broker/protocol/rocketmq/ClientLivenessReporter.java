@@ -1,0 +1,108 @@
+package io.argosy.broker.protocol.rocketmq;
+
+import io.argosy.broker.leader.core.Leadership;
+import io.argosy.broker.leader.core.Leadership.View;
+import io.argosy.broker.leader.core.MonotonicScheduler;
+import io.argosy.broker.leader.session.ClientRegistry;
+import io.argosy.proto.v1.ClientReport;
+import io.argosy.proto.v1.ClientReportAck;
+import io.argosy.raft.ReplicaId;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reports the live clients of this replica to the leader once a second: the changes to a known leader, and the full
+ * list to a new one. On the leader, this class instead keeps the connections to the other replicas authenticated, so
+ * that calls can be forwarded immediately after a leadership transfer.
+ */
+final class ClientLivenessReporter {
+
+    private static final Logger log = LoggerFactory.getLogger(ClientLivenessReporter.class);
+
+    private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private final Leadership leadership;
+    private final ClientRegistry clients;
+    private final Function<ReplicaId, RelayConnection> links;
+    private final MonotonicScheduler timers;
+    private final Supplier<List<ReplicaId>> replicas;
+
+    /** The view whose leader received the last report; empty if that report failed. */
+    private volatile Optional<View> reportedTo = Optional.empty();
+
+    private volatile boolean inFlight;
+    private volatile boolean stopped;
+    private boolean led;
+
+    ClientLivenessReporter(
+            BrokerClientServer.Dependencies parts,
+            Function<ReplicaId, RelayConnection> links,
+            Supplier<List<ReplicaId>> replicas) {
+        this.leadership = parts.leadership();
+        this.clients = parts.clients();
+        this.timers = parts.timers();
+        this.links = links;
+        this.replicas = replicas;
+    }
+
+    void start() {
+        timers.schedule(PERIOD_NANOS, this::tick);
+    }
+
+    void stop() {
+        stopped = true;
+    }
+
+    private void tick() {
+        if (stopped) {
+            return;
+        }
+        View view = leadership.view();
+        clients.expire();
+        if (view.self() && !led) {
+            clients.beganToLead();
+        }
+        led = view.self();
+        if (view.self()) {
+            for (ReplicaId peer : replicas.get()) {
+                if (!view.leader().equals(Optional.of(peer))) {
+                    links.apply(peer).keepReady();
+                }
+            }
+        } else if (view.leader().isPresent() && !inFlight) {
+            report(view, view.leader().get());
+        }
+        timers.schedule(PERIOD_NANOS, this::tick);
+    }
+
+    private void report(View view, ReplicaId leader) {
+        boolean everything = !reportedTo.equals(Optional.of(view));
+        // Status checks are polled separately, because they would delay the response to this report.
+        ClientReport report =
+                clients.report(everything).toBuilder().setTellsAsked(true).build();
+        if (report.getSeenCount() == 0 && report.getGoneCount() == 0) {
+            return;
+        }
+        inFlight = true;
+        CompletableFuture<ClientReportAck> unused = links.apply(leader)
+                .report(report)
+                .whenComplete((ack, failure) -> {
+                    boolean arrived = failure == null && !ack.getNotLeader();
+                    if (!arrived) {
+                        log.debug(
+                                "client report did not arrive leader={} clients={}",
+                                leader,
+                                report.getSeenCount(),
+                                failure);
+                    }
+                    reportedTo = arrived ? Optional.of(view) : Optional.empty();
+                    inFlight = false;
+                });
+    }
+}

@@ -1,0 +1,35 @@
+package io.argosy.broker.protocol.rocketmq;
+
+import io.argosy.broker.leader.LeaderLayer;
+import io.argosy.broker.protocol.rocketmq.LeaderMethod.MessageFlow;
+import io.argosy.broker.protocol.rocketmq.LeaderMethod.NoLeaderResponse;
+import io.argosy.broker.state.message.DeliveryEncoder;
+import io.argosy.proto.v1.CallsGrpc;
+import io.argosy.proto.v2.MessagingServiceGrpc;
+
+/** The gRPC methods that consumers call. */
+final class ConsumerRpcMethods {
+
+    private ConsumerRpcMethods() {}
+
+    static void register(LeaderMethodTable calls, LeaderLayer leading) {
+        DeliveryEncoder encoder = new DeliveryEncoder(leading.group());
+        LeaseHandlers leases = new LeaseHandlers(leading.leases(), encoder, leading.clock());
+        calls.row(
+                MessagingServiceGrpc.getReceiveMessageMethod(),
+                leases::receive,
+                MessageFlow.OUT,
+                NoLeaderResponse.NO_MESSAGE);
+        calls.row(MessagingServiceGrpc.getAckMessageMethod(), leases::ack);
+        calls.row(CallsGrpc.getRenewLeasesMethod(), leases::renew);
+        calls.row(MessagingServiceGrpc.getChangeInvisibleDurationMethod(), leases::changeInvisibleDuration);
+        calls.row(MessagingServiceGrpc.getForwardMessageToDeadLetterQueueMethod(), leases::deadLetter);
+
+        PullHandlers pulls = new PullHandlers(leading.reads(), leading.offsets(), encoder);
+        calls.row(MessagingServiceGrpc.getPullMessageMethod(), pulls::pull, MessageFlow.OUT, NoLeaderResponse.REPEAT);
+        calls.row(MessagingServiceGrpc.getUpdateOffsetMethod(), pulls::updateOffset);
+        calls.row(MessagingServiceGrpc.getGetOffsetMethod(), pulls::getOffset);
+        calls.row(MessagingServiceGrpc.getQueryOffsetMethod(), pulls::queryOffset);
+        calls.row(CallsGrpc.getShareQueuesMethod(), new AssignmentHandler(leading.assignments()));
+    }
+}

@@ -1,0 +1,88 @@
+package io.argosy.broker.protocol.rocketmq;
+
+import io.argosy.server.forwarding.BrokerGroupForwarder;
+import io.argosy.server.forwarding.BrokerGroupSelector;
+import io.argosy.server.rocketmq.IncomingCall;
+import io.argosy.wire.protocol.ClientHeaders;
+import io.argosy.wire.protocol.ClientRpcMethod;
+import io.argosy.wire.route.RouteSource;
+import io.argosy.wire.route.RouteSource.BrokerGroup;
+import io.argosy.wire.route.RouteSource.TopicQueues;
+import io.argosy.wire.route.TopicPlacementPolicy;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/**
+ * Forwards calls that name a queue, receipt handle or transaction of another broker group. If a topic spans broker
+ * groups, a client may send such calls to any of them. Sends are also forwarded while this broker group is being
+ * drained.
+ *
+ * @param here handles all calls that are not forwarded
+ */
+record CrossGroupCallRouter(
+        RouteSource routes, BrokerGroupForwarder onward, ForwardedProducerTracker passed, Consumer<IncomingCall> here)
+        implements Consumer<IncomingCall> {
+
+    @Override
+    public void accept(IncomingCall call) {
+        // Sends name no broker group and are large, so they are not parsed for one.
+        if (call.method() == ClientRpcMethod.SEND_MESSAGE) {
+            send(call);
+            return;
+        }
+        // A call is forwarded at most once.
+        List<BrokerGroup> others = call.headers().forwarded() ? List.of() : routes.otherGroups();
+        Optional<BrokerGroup> group = others.isEmpty()
+                ? Optional.empty()
+                : BrokerGroupSelector.of(call).named(others);
+        if (group.isPresent()) {
+            onward.forward(call, group.get());
+        } else {
+            here.accept(call);
+        }
+    }
+
+    private void send(IncomingCall call) {
+        Optional<BrokerGroup> group = routes.isLeaving() && mayGoElsewhere(call.headers())
+                ? substitute(
+                        routes,
+                        BrokerGroupSelector.of(call).topic(),
+                        call.headers().clientId())
+                : Optional.empty();
+        if (group.isPresent()) {
+            if (call.headers().idProblem().isEmpty()) {
+                passed.passed(call.headers().clientId());
+            }
+            onward.forwardAndWait(call, group.get(), () -> here.accept(call));
+        } else {
+            here.accept(call);
+        }
+    }
+
+    /**
+     * Returns whether the client's sends may be forwarded. The Argosy client and remoting clients follow route updates,
+     * and end a transaction in the broker group to which they sent its message. The Go and Rust clients keep sending to
+     * read-only queues forever.
+     */
+    private static boolean mayGoElsewhere(ClientHeaders headers) {
+        return !headers.forwarded() && !headers.argosy() && !headers.remoting();
+    }
+
+    /**
+     * Returns the broker group that takes over a client's sends, or empty if they must be stored here. The choice is
+     * stable per client, so that retries are deduplicated.
+     */
+    static Optional<BrokerGroup> substitute(RouteSource routes, String topic, String clientId) {
+        List<TopicQueues> places = routes.places(topic);
+        if (places.stream().anyMatch(place -> place.group().leaving() && !place.isReplaceable())) {
+            return Optional.empty();
+        }
+        List<BrokerGroup> groups = places.stream()
+                .filter(TopicQueues::canTakeOver)
+                .map(TopicQueues::group)
+                .toList();
+        return TopicPlacementPolicy.order(clientId, groups, BrokerGroup::name).stream()
+                .findFirst();
+    }
+}

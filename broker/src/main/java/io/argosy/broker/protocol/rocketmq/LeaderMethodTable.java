@@ -1,0 +1,56 @@
+package io.argosy.broker.protocol.rocketmq;
+
+import com.google.protobuf.MessageLite;
+import com.google.protobuf.Parser;
+import io.argosy.broker.leader.LeaderLayer;
+import io.argosy.broker.protocol.rocketmq.LeaderMethod.MessageFlow;
+import io.argosy.broker.protocol.rocketmq.LeaderMethod.NoLeaderResponse;
+import io.grpc.MethodDescriptor;
+import io.grpc.MethodDescriptor.PrototypeMarshaller;
+import java.util.HashMap;
+import java.util.Map;
+
+/**
+ * The table of the gRPC methods that only the leader serves. A row holds the method's handler, the direction in which it
+ * carries messages (for quotas), and the response that a client gets if there is no leader. The request determines the
+ * broker group ({@link io.argosy.server.forwarding.BrokerGroupSelector}). The methods that every replica serves are in
+ * {@link io.argosy.server.rocketmq.RouteAndHeartbeatHandler}.
+ */
+public final class LeaderMethodTable {
+
+    private final Map<String, LeaderMethod> rows = new HashMap<>();
+
+    private LeaderMethodTable() {}
+
+    /** Returns the rows by bare method name. */
+    public static Map<String, LeaderMethod> of(LeaderLayer leading) {
+        LeaderMethodTable calls = new LeaderMethodTable();
+        ProducerRpcMethods.register(calls, leading);
+        ConsumerRpcMethods.register(calls, leading);
+        RemotingRpcMethods.register(calls, leading);
+        return Map.copyOf(calls.rows);
+    }
+
+    <Q> void row(MethodDescriptor<Q, ?> method, LeaderRpcHandler.OfRequest<Q> answers) {
+        row(method, answers, MessageFlow.NONE, NoLeaderResponse.REPEAT);
+    }
+
+    void rowOfBytes(
+            MethodDescriptor<?, ?> method,
+            LeaderRpcHandler answers,
+            MessageFlow messages,
+            NoLeaderResponse withoutLeader) {
+        rows.put(String.valueOf(method.getBareMethodName()), new LeaderMethod(answers, messages, withoutLeader));
+    }
+
+    @SuppressWarnings("unchecked") // The prototype is a request of the method.
+    <Q> void row(
+            MethodDescriptor<Q, ?> method,
+            LeaderRpcHandler.OfRequest<Q> answers,
+            MessageFlow messages,
+            NoLeaderResponse withoutLeader) {
+        Object request = ((PrototypeMarshaller<Q>) method.getRequestMarshaller()).getMessagePrototype();
+        Parser<Q> parser = (Parser<Q>) ((MessageLite) request).getParserForType();
+        rowOfBytes(method, LeaderRpcHandler.reading(parser, answers), messages, withoutLeader);
+    }
+}

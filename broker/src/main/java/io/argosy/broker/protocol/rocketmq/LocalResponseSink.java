@@ -1,0 +1,77 @@
+package io.argosy.broker.protocol.rocketmq;
+
+import com.google.protobuf.ByteString;
+import io.argosy.broker.protocol.rocketmq.RoutedCall.Attempt;
+import io.argosy.proto.v2.Status;
+import io.argosy.server.rocketmq.IncomingCall;
+import java.util.ArrayList;
+import java.util.List;
+
+/** The response sink for a call whose client is connected directly to the leader. */
+final class LocalResponseSink implements ResponseSink {
+
+    private final ConnectionCallDispatcher lane;
+    private final Attempt attempt;
+    private final List<Runnable> whenAbandoned = new ArrayList<>(1);
+
+    LocalResponseSink(ConnectionCallDispatcher lane, Attempt attempt) {
+        this.lane = lane;
+        this.attempt = attempt;
+    }
+
+    @Override
+    public void next(ByteString response) {
+        if (lane.beginResponse(attempt)) {
+            attempt.routed.respond(response);
+        }
+    }
+
+    @Override
+    public List<ByteString> errorResponses(Status status) {
+        IncomingCall call = attempt.routed.call;
+        return call.method().errorResponse(status, call.request(), call.now());
+    }
+
+    @Override
+    public void complete() {
+        if (lane.finish(attempt)) {
+            attempt.routed.call.complete();
+        }
+    }
+
+    @Override
+    public void notLeader() {
+        lane.bounced(attempt, false);
+    }
+
+    @Override
+    public void outcomeUnknown() {
+        lane.bounced(attempt, true);
+    }
+
+    @Override
+    public boolean cancelled() {
+        return attempt.abandoned;
+    }
+
+    @Override
+    public void onCancel(Runnable action) {
+        synchronized (whenAbandoned) {
+            if (!attempt.abandoned) {
+                whenAbandoned.add(action);
+                return;
+            }
+        }
+        action.run();
+    }
+
+    /** Runs the cancellation actions. Call this once when the attempt is abandoned, without holding a lock. */
+    void abandoned() {
+        List<Runnable> actions;
+        synchronized (whenAbandoned) {
+            actions = List.copyOf(whenAbandoned);
+            whenAbandoned.clear();
+        }
+        actions.forEach(Runnable::run);
+    }
+}

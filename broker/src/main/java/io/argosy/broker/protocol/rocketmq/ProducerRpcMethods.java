@@ -1,0 +1,151 @@
+package io.argosy.broker.protocol.rocketmq;
+
+import io.argosy.broker.api.AtomicPublisher;
+import io.argosy.broker.api.AtomicPublisher.AtomicSendRequest;
+import io.argosy.broker.api.AtomicPublisher.ConsumedMessage;
+import io.argosy.broker.api.AtomicPublisher.QueueOffset;
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.DelayedMessages;
+import io.argosy.broker.api.Transactions;
+import io.argosy.broker.api.Transactions.EndRequest;
+import io.argosy.broker.api.Transactions.Resolution;
+import io.argosy.broker.api.Transactions.TicketRange;
+import io.argosy.broker.api.Transactions.TransactionEnd;
+import io.argosy.broker.leader.LeaderLayer;
+import io.argosy.broker.protocol.rocketmq.LeaderMethod.MessageFlow;
+import io.argosy.broker.protocol.rocketmq.LeaderMethod.NoLeaderResponse;
+import io.argosy.broker.protocol.rocketmq.LeaderRpcHandler.OfRequest;
+import io.argosy.proto.v1.CallsGrpc;
+import io.argosy.proto.v1.EndTransactionsRequest;
+import io.argosy.proto.v1.EndTransactionsResponse;
+import io.argosy.proto.v1.SendTogetherRequest;
+import io.argosy.proto.v1.SendTogetherResponse;
+import io.argosy.proto.v2.EndTransactionRequest;
+import io.argosy.proto.v2.EndTransactionResponse;
+import io.argosy.proto.v2.Message;
+import io.argosy.proto.v2.MessagingServiceGrpc;
+import io.argosy.proto.v2.RecallMessageRequest;
+import io.argosy.proto.v2.RecallMessageResponse;
+import io.argosy.proto.v2.Status;
+import io.argosy.proto.v2.TelemetryCommand;
+import io.argosy.wire.protocol.Statuses;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Optional;
+
+/** The gRPC methods that producers call. Each handler decodes its request, calls the broker API and encodes the result. */
+public final class ProducerRpcMethods {
+
+    private ProducerRpcMethods() {}
+
+    static void register(LeaderMethodTable calls, LeaderLayer leading) {
+        calls.rowOfBytes(
+                MessagingServiceGrpc.getSendMessageMethod(),
+                new SendHandler(leading.publisher()),
+                MessageFlow.IN,
+                NoLeaderResponse.SEND_AGAIN);
+        calls.row(
+                CallsGrpc.getSendTogetherMethod(),
+                sendTogether(leading.atomicPublisher()),
+                MessageFlow.IN,
+                NoLeaderResponse.REPEAT);
+        calls.row(MessagingServiceGrpc.getRecallMessageMethod(), recallMessage(leading.delayedMessages()));
+        calls.row(MessagingServiceGrpc.getEndTransactionMethod(), endTransaction(leading.transactions()));
+        calls.row(CallsGrpc.getEndTransactionsMethod(), endTransactions(leading.transactions()));
+    }
+
+    public static OfRequest<SendTogetherRequest> sendTogether(AtomicPublisher publisher) {
+        return (context, request, sink) -> {
+            List<ByteBuffer> messages = request.getMessagesList().stream()
+                    .map(message -> message.toByteString().asReadOnlyByteBuffer())
+                    .toList();
+            List<ConsumedMessage> acknowledged = request.getSettledList().stream()
+                    .map(each -> new ConsumedMessage(each.getGroup(), each.getTopic(), each.getReceiptHandle()))
+                    .toList();
+            publisher.send(
+                    context,
+                    new AtomicSendRequest(messages, request.getQueueIdsList(), acknowledged),
+                    sink.unary(ProducerRpcMethods::sendTogetherResponse));
+        };
+    }
+
+    private static SendTogetherResponse sendTogetherResponse(List<QueueOffset> places) {
+        SendTogetherResponse.Builder response =
+                SendTogetherResponse.newBuilder().setStatus(Statuses.OK);
+        places.forEach(
+                place -> response.addPlacesBuilder().setQueueId(place.queueId()).setOffset(place.offset()));
+        return response.build();
+    }
+
+    public static OfRequest<RecallMessageRequest> recallMessage(DelayedMessages messages) {
+        return (context, request, sink) -> messages.recall(
+                context,
+                request.getRecallHandle(),
+                sink.unary(messageId -> RecallMessageResponse.newBuilder()
+                        .setStatus(Statuses.OK)
+                        .setMessageId(messageId)
+                        .build()));
+    }
+
+    public static OfRequest<EndTransactionRequest> endTransaction(Transactions transactions) {
+        return (context, request, sink) -> transactions.end(
+                context,
+                new EndRequest(List.of(decode(request)), List.of(), ""),
+                sink.unary(errors -> EndTransactionResponse.newBuilder()
+                        .setStatus(status(errors.get(0)))
+                        .build()));
+    }
+
+    public static OfRequest<EndTransactionsRequest> endTransactions(Transactions transactions) {
+        return (context, request, sink) -> {
+            List<TransactionEnd> ends = request.getEndsList().stream()
+                    .map(ProducerRpcMethods::decode)
+                    .toList();
+            List<TicketRange> ranges = request.getRunsList().stream()
+                    .map(run ->
+                            new TicketRange(run.getTopicId(), run.getFirstTicket(), run.getCount(), run.getCommit()))
+                    .toList();
+            transactions.end(
+                    context,
+                    new EndRequest(ends, ranges, request.getBrokerGroup()),
+                    sink.unary(errors -> endTransactionsResponse(errors, !ranges.isEmpty())));
+        };
+    }
+
+    private static TransactionEnd decode(EndTransactionRequest request) {
+        Resolution resolution = switch (request.getResolution()) {
+            case COMMIT -> Resolution.COMMIT;
+            case ROLLBACK -> Resolution.ROLLBACK;
+            case TRANSACTION_RESOLUTION_UNSPECIFIED, UNRECOGNIZED -> Resolution.UNKNOWN;
+        };
+        return new TransactionEnd(request.getTransactionId(), resolution);
+    }
+
+    private static EndTransactionsResponse endTransactionsResponse(
+            List<Optional<BrokerError>> errors, boolean failuresOnly) {
+        EndTransactionsResponse.Builder response =
+                EndTransactionsResponse.newBuilder().setStatus(Statuses.OK);
+        for (int i = 0; i < errors.size(); i++) {
+            if (!failuresOnly) {
+                response.addResults(status(errors.get(i)));
+            } else if (errors.get(i).isPresent()) {
+                response.addFailuresBuilder().setNumber(i).setStatus(status(errors.get(i)));
+            }
+        }
+        return response.build();
+    }
+
+    private static Status status(Optional<BrokerError> error) {
+        return error.map(ErrorStatuses::of).orElse(Statuses.OK);
+    }
+
+    /** Encodes a transaction status check as a command on the producer's telemetry stream. */
+    public static ByteBuffer statusCheck(ByteBuffer halfMessage, String transactionId) throws IOException {
+        TelemetryCommand.Builder command = TelemetryCommand.newBuilder();
+        command.getRecoverOrphanedTransactionCommandBuilder()
+                .setMessage(Message.parseFrom(halfMessage))
+                .setTransactionId(transactionId);
+        return command.build().toByteString().asReadOnlyByteBuffer();
+    }
+}

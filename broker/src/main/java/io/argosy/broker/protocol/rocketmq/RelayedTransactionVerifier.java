@@ -1,0 +1,48 @@
+package io.argosy.broker.protocol.rocketmq;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.argosy.broker.api.RecallHandle;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.EndTransactionRequest;
+import io.argosy.server.remoting.RemotingSignature;
+import io.argosy.server.rocketmq.IncomingCall;
+import io.argosy.wire.protocol.ClientHeaders;
+import io.argosy.wire.protocol.ClientRpcMethod;
+import java.util.function.Consumer;
+
+/**
+ * Commits and rollbacks that a name server relays for a remoting producer, with the producer's signature. That signature
+ * never expires, so it authenticates only the outcome and the transaction that the producer signed.
+ *
+ * @param next takes all calls that are not rejected
+ */
+record RelayedTransactionVerifier(Consumer<IncomingCall> next) implements Consumer<IncomingCall> {
+
+    /** Whether the caller is identified by a remoting signature. Such a call must pass {@link #accept}. */
+    static boolean isRelayed(ClientRpcMethod method, ClientHeaders headers) {
+        return method == ClientRpcMethod.END_TRANSACTION
+                && RemotingSignature.of(headers).isPresent();
+    }
+
+    @Override
+    public void accept(IncomingCall call) {
+        if (isRelayed(call.method(), call.headers()) && !isSigned(call)) {
+            call.reject(Code.UNAUTHORIZED, "the remoting signature does not cover this transaction and outcome");
+        } else {
+            next.accept(call);
+        }
+    }
+
+    private static boolean isSigned(IncomingCall call) {
+        EndTransactionRequest end;
+        try {
+            end = EndTransactionRequest.parseFrom(call.request());
+        } catch (InvalidProtocolBufferException e) {
+            return false;
+        }
+        RemotingSignature signature = RemotingSignature.of(call.headers()).orElseThrow();
+        return RecallHandle.decode(end.getTransactionId())
+                .filter(id -> signature.coversEnd(id.brokerGroup(), id.ticket(), end.getResolution()))
+                .isPresent();
+    }
+}

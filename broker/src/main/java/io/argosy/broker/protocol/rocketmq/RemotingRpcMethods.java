@@ -1,0 +1,111 @@
+package io.argosy.broker.protocol.rocketmq;
+
+import io.argosy.broker.api.ConsumerLocks;
+import io.argosy.broker.api.ConsumerLocks.LockRequest;
+import io.argosy.broker.api.DeadLetterCopies;
+import io.argosy.broker.api.DeadLetterCopies.CopyRequest;
+import io.argosy.broker.api.GroupMembers;
+import io.argosy.broker.api.GroupMembers.WatchRequest;
+import io.argosy.broker.api.QueueName;
+import io.argosy.broker.api.TopicCreator;
+import io.argosy.broker.leader.LeaderLayer;
+import io.argosy.broker.protocol.rocketmq.LeaderMethod.MessageFlow;
+import io.argosy.broker.protocol.rocketmq.LeaderMethod.NoLeaderResponse;
+import io.argosy.proto.v1.BuryCopyRequest;
+import io.argosy.proto.v1.BuryCopyResponse;
+import io.argosy.proto.v1.ClassicGrpc;
+import io.argosy.proto.v1.EnsureTopicRequest;
+import io.argosy.proto.v1.EnsureTopicResponse;
+import io.argosy.proto.v1.LockQueuesRequest;
+import io.argosy.proto.v1.LockQueuesResponse;
+import io.argosy.proto.v1.WatchMembersRequest;
+import io.argosy.proto.v1.WatchMembersResponse;
+import io.argosy.proto.v2.Resource;
+import io.argosy.wire.protocol.Statuses;
+import java.time.Duration;
+import java.util.List;
+
+/**
+ * Decodes the gRPC methods that only {@link ForwardingBrokerApi} calls, on behalf of remoting clients, and passes them to
+ * the leader's implementation of the broker API.
+ */
+public final class RemotingRpcMethods {
+
+    private RemotingRpcMethods() {}
+
+    static void register(LeaderMethodTable calls, LeaderLayer leading) {
+        calls.row(ClassicGrpc.getWatchMembersMethod(), watchMembers(leading.members()));
+        calls.row(ClassicGrpc.getLockQueuesMethod(), lockQueues(leading.queueLocks()));
+        calls.row(ClassicGrpc.getEnsureTopicMethod(), ensureTopic(leading.ensureTopic()));
+        calls.row(
+                ClassicGrpc.getBuryCopyMethod(),
+                buryCopy(leading.deadLetters()),
+                MessageFlow.IN,
+                NoLeaderResponse.REPEAT);
+    }
+
+    /** Returns the handler of WatchMembers. */
+    public static LeaderRpcHandler.OfRequest<WatchMembersRequest> watchMembers(GroupMembers members) {
+        return (context, request, sink) -> members.watch(
+                context,
+                new WatchRequest(
+                        request.getGroup().getName(),
+                        request.getMember(),
+                        request.getConnection(),
+                        request.getKnownList(),
+                        request.getTopicsList().stream().map(Resource::getName).toList(),
+                        request.getFiltersList(),
+                        request.getMode(),
+                        request.getReplicaId(),
+                        request.getAddress(),
+                        Duration.ofMillis(Integer.toUnsignedLong(request.getWaitMillis())),
+                        request.getChangedConnection()),
+                sink.unary(result -> WatchMembersResponse.newBuilder()
+                        .setStatus(Statuses.OK)
+                        .addAllMembers(result.members())
+                        .addAllSought(result.resets())
+                        .build()));
+    }
+
+    /** Returns the handler of LockQueues. */
+    public static LeaderRpcHandler.OfRequest<LockQueuesRequest> lockQueues(ConsumerLocks locks) {
+        return (context, request, sink) -> {
+            List<QueueName> queues = request.getQueuesList().stream()
+                    .map(queue -> new QueueName(queue.getTopic().getName(), queue.getQueueId()))
+                    .toList();
+            LockRequest lock =
+                    new LockRequest(request.getGroup().getName(), request.getMember(), queues, request.getUnlock());
+            LockQueuesResponse.Builder response =
+                    LockQueuesResponse.newBuilder().setStatus(Statuses.OK);
+            locks.lock(
+                    context,
+                    lock,
+                    sink.unary(locked -> response.addAllLocked(locked).build()));
+        };
+    }
+
+    private static LeaderRpcHandler.OfRequest<EnsureTopicRequest> ensureTopic(TopicCreator topics) {
+        EnsureTopicResponse ok =
+                EnsureTopicResponse.newBuilder().setStatus(Statuses.OK).build();
+        return (context, request, sink) ->
+                topics.ensure(context, request.getTopic().getName(), request.getQueueCount(), sink.unary(done -> ok));
+    }
+
+    /** Returns the handler of BuryCopy. */
+    public static LeaderRpcHandler.OfRequest<BuryCopyRequest> buryCopy(DeadLetterCopies deadLetters) {
+        BuryCopyResponse ok =
+                BuryCopyResponse.newBuilder().setStatus(Statuses.OK).build();
+        return (context, request, sink) -> deadLetters.copy(
+                context,
+                new CopyRequest(
+                        request.getGroup().getName(),
+                        new QueueName(request.getTopic().getName(), request.getQueueId()),
+                        request.getOffset(),
+                        request.getNamedOrigin().getName(),
+                        request.getMessage().asReadOnlyByteBuffer(),
+                        request.getAttempts(),
+                        request.getReason(),
+                        request.getSender()),
+                sink.unary(done -> ok));
+    }
+}

@@ -1,0 +1,162 @@
+package io.argosy.broker.protocol.rocketmq;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedInputStream;
+import io.argosy.broker.api.CallContext;
+import io.argosy.broker.api.ErrorCode;
+import io.argosy.broker.leader.core.MonotonicScheduler;
+import io.argosy.broker.leader.quota.TrafficDirection;
+import io.argosy.broker.leader.quota.UserQuota;
+import io.argosy.broker.leader.quota.UserQuota.Exhaustion;
+import io.argosy.broker.leader.quota.UserQuotaRegistry;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Applies the users' rate quotas to the calls that send or receive messages. A call above the quota is delayed until
+ * its deadline at most, so that the application slows down without an error: some RocketMQ clients do not retry a
+ * rejected send. A call is rejected if it would miss its deadline, or if too many bytes of its user are waiting.
+ */
+public final class RpcQuotaThrottler {
+
+    private static final Logger log = LoggerFactory.getLogger(RpcQuotaThrottler.class);
+
+    /**
+     * The number of the repeated field that holds a request's messages. In BuryCopy, which has one message, it is the
+     * consumer group.
+     */
+    private static final int MESSAGES = 1;
+
+    /** The time reserved before the deadline for processing a delayed call and returning its response. */
+    private static final long ANSWER_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+    private final UserQuotaRegistry quotas;
+    private final MonotonicScheduler timers;
+    private final long waitingBytesMax;
+
+    private RpcQuotaThrottler(UserQuotaRegistry quotas, MonotonicScheduler timers, long waitingBytesMax) {
+        this.quotas = quotas;
+        this.timers = timers;
+        this.waitingBytesMax = waitingBytesMax;
+    }
+
+    /**
+     * Returns the methods with their handlers wrapped in quota checks.
+     *
+     * @param calls the methods by bare name
+     * @param waitingBytesMax the limit on the total size of one user's throttled sends
+     */
+    public static Map<String, LeaderMethod> of(
+            Map<String, LeaderMethod> calls,
+            UserQuotaRegistry quotas,
+            MonotonicScheduler timers,
+            long waitingBytesMax) {
+        RpcQuotaThrottler limited = new RpcQuotaThrottler(quotas, timers, waitingBytesMax);
+        Map<String, LeaderMethod> all = new HashMap<>(calls);
+        all.replaceAll((method, call) -> switch (call.messages()) {
+            case NONE -> call;
+            case IN, OUT -> call.with((context, request, sink) -> limited.throttle(call, context, request, sink));
+        });
+        return all;
+    }
+
+    private void throttle(LeaderMethod call, CallContext context, ByteString request, ResponseSink sink) {
+        Optional<UserQuota> quota = quotas.of(context);
+        if (quota.isEmpty()) {
+            call.handler().handle(context, request, sink);
+        } else if (call.messages() == LeaderMethod.MessageFlow.IN) {
+            throttleSend(quota.get(), call.handler(), context, request, sink);
+        } else {
+            fetch(quota.get(), call.handler(), context, request, sink);
+        }
+    }
+
+    private void throttleSend(
+            UserQuota quota, LeaderRpcHandler call, CallContext context, ByteString request, ResponseSink sink) {
+        long nowNanos = timers.nanoTime();
+        Optional<Exhaustion> usedUp = quota.exhausted(TrafficDirection.IN, nowNanos);
+        if (usedUp.isPresent()
+                && (usedUp.get().nanos() > delayMaxNanos(context, nowNanos)
+                        || !quota.mayWait(request.size(), waitingBytesMax))) {
+            sink.reject(quota.reject(usedUp.get().quota()));
+            return;
+        }
+        // Charge before waiting, so that the next call waits longer than this one and the calls keep their order.
+        quota.take(TrafficDirection.IN, messages(request), request.size(), nowNanos);
+        if (usedUp.isEmpty()) {
+            call.handle(context, request, sink);
+            return;
+        }
+        quota.throttled(usedUp.get().quota());
+        timers.schedule(usedUp.get().nanos(), () -> {
+            quota.waited(request.size());
+            handle(call, context, request, sink);
+        });
+    }
+
+    private void fetch(
+            UserQuota quota, LeaderRpcHandler call, CallContext context, ByteString request, ResponseSink sink) {
+        long nowNanos = timers.nanoTime();
+        ResponseSink counting = new QuotaChargingSink(sink, quota, timers::nanoTime);
+        Optional<Exhaustion> usedUp = quota.exhausted(TrafficDirection.OUT, nowNanos);
+        if (usedUp.isEmpty()) {
+            call.handle(context, request, counting);
+            return;
+        }
+        quota.throttled(usedUp.get().quota());
+        Runnable serve = () ->
+                handle(call, context.waited(context.waitedNanos() + timers.nanoTime() - nowNanos), request, counting);
+        fetchLater(quota, usedUp.get(), nowNanos + delayMaxNanos(context, nowNanos), serve, sink);
+    }
+
+    /**
+     * Serves the call once the quota allows it; other calls may go first. The call is rejected only at its deadline,
+     * because a rejected consumer retries immediately.
+     */
+    private void fetchLater(UserQuota quota, Exhaustion usedUp, long endNanos, Runnable serve, ResponseSink sink) {
+        long leftNanos = endNanos - timers.nanoTime();
+        if (leftNanos <= 0) {
+            sink.reject(quota.reject(usedUp.quota()));
+            return;
+        }
+        timers.schedule(Math.min(usedUp.nanos(), leftNanos), () -> {
+            if (!sink.cancelled()) {
+                quota.exhausted(TrafficDirection.OUT, timers.nanoTime())
+                        .ifPresentOrElse(still -> fetchLater(quota, still, endNanos, serve, sink), serve);
+            }
+        });
+    }
+
+    /** Returns how long the call can be delayed without missing its deadline. */
+    private static long delayMaxNanos(CallContext context, long nowNanos) {
+        return Math.max(0, context.deadlineNanos() - nowNanos - ANSWER_NANOS);
+    }
+
+    private static void handle(LeaderRpcHandler call, CallContext context, ByteString request, ResponseSink sink) {
+        try {
+            call.handle(context, request, sink);
+        } catch (RuntimeException e) {
+            log.error("throttled leader request failed clientId={}", context.clientId(), e);
+            sink.reject(ErrorCode.INTERNAL_ERROR, "see the server's log");
+        }
+    }
+
+    private static int messages(ByteString request) {
+        int messages = 0;
+        try {
+            CodedInputStream in = request.newCodedInput();
+            for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+                messages += tag >>> 3 == MESSAGES ? 1 : 0;
+                in.skipField(tag);
+            }
+        } catch (IOException e) {
+            return Math.max(1, messages); // The handler reports the malformed request.
+        }
+        return messages;
+    }
+}

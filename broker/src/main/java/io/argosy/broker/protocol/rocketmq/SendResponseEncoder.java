@@ -1,0 +1,154 @@
+package io.argosy.broker.protocol.rocketmq;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedOutputStream;
+import com.google.protobuf.UnsafeByteOperations;
+import io.argosy.broker.api.Publisher.MessageResult;
+import io.argosy.broker.api.Publisher.SendResult;
+import io.argosy.proto.v2.Code;
+import io.argosy.wire.batch.MessageGroupPartitioner;
+import io.argosy.wire.protocol.Statuses;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.util.List;
+
+/**
+ * Serializes SendMessageResponse directly, without protobuf message objects, because every send needs this response.
+ */
+final class SendResponseEncoder {
+
+    private static final int LENGTH_DELIMITED = 2;
+
+    // The field numbers of SendMessageResponse.
+    private static final int STATUS = 1;
+    private static final int ENTRIES = 2;
+
+    // The field numbers of SendResultEntry.
+    private static final int ENTRY_STATUS = 1;
+    private static final int ENTRY_MESSAGE_ID = 2;
+    private static final int ENTRY_TRANSACTION_ID = 3;
+    private static final int ENTRY_OFFSET = 4;
+    private static final int ENTRY_RECALL_HANDLE = 5;
+
+    /** For remoting clients only, written twice: the queue ID, then the topic number. */
+    private static final int ENTRY_LOCATION = 1000;
+
+    private static final byte[] OK = Statuses.OK.toByteArray();
+
+    private SendResponseEncoder() {}
+
+    /**
+     * Encodes one entry per message, in request order, each with its message ID.
+     *
+     * @param tellsQueues whether the entries include the queue ID and the topic number
+     */
+    static ByteString of(SendResult result, boolean tellsQueues) {
+        List<MessageResult> messages = result.messages();
+        int groupQueues = result.groupQueues();
+        int count = messages.size();
+        byte[][] statuses = new byte[count][];
+        int[] entryBytes = new int[count];
+        int responseBytes =
+                groupQueues == 0 ? 0 : CodedOutputStream.computeInt32Size(MessageGroupPartitioner.FIELD, groupQueues);
+        for (int i = 0; i < count; i++) {
+            MessageResult message = messages.get(i);
+            statuses[i] = message.error().isPresent()
+                    ? ErrorStatuses.of(message.error().get()).toByteArray()
+                    : OK;
+            entryBytes[i] = entryBytes(message, statuses[i]) + (tellsQueues ? locationBytes(message) : 0);
+            responseBytes += lengthDelimited(ENTRIES, entryBytes[i]);
+        }
+        byte[] top = haveOneCode(messages)
+                ? statuses[0]
+                : Statuses.of(Code.MULTIPLE_RESULTS).toByteArray();
+        responseBytes += lengthDelimited(STATUS, top.length);
+        byte[] response = new byte[responseBytes];
+        CodedOutputStream out = CodedOutputStream.newInstance(response);
+        try {
+            out.writeByteArray(STATUS, top);
+            for (int i = 0; i < count; i++) {
+                out.writeTag(ENTRIES, LENGTH_DELIMITED);
+                out.writeUInt32NoTag(entryBytes[i]);
+                writeEntry(out, messages.get(i), statuses[i]);
+                if (tellsQueues) {
+                    out.writeInt32(ENTRY_LOCATION, messages.get(i).queueId());
+                    out.writeInt32(ENTRY_LOCATION, messages.get(i).topicNumber());
+                }
+            }
+            if (groupQueues != 0) {
+                out.writeInt32(MessageGroupPartitioner.FIELD, groupQueues);
+            }
+            out.checkNoSpaceLeft();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e); // Cannot happen: the array has exactly the computed size.
+        }
+        // No other code has the array, so it is safe to wrap it.
+        return UnsafeByteOperations.unsafeWrap(response);
+    }
+
+    private static int locationBytes(MessageResult message) {
+        return CodedOutputStream.computeInt32Size(ENTRY_LOCATION, message.queueId())
+                + CodedOutputStream.computeInt32Size(ENTRY_LOCATION, message.topicNumber());
+    }
+
+    private static int entryBytes(MessageResult message, byte[] status) {
+        int bytes = lengthDelimited(ENTRY_STATUS, status.length)
+                + lengthDelimited(ENTRY_MESSAGE_ID, message.messageId().remaining());
+        bytes += message.transactionId().isPresent()
+                ? CodedOutputStream.computeStringSize(
+                        ENTRY_TRANSACTION_ID, message.transactionId().get())
+                : lengthDelimited(ENTRY_TRANSACTION_ID, message.messageId().remaining());
+        if (message.error().isEmpty()) {
+            bytes += CodedOutputStream.computeInt64Size(ENTRY_OFFSET, message.offset());
+        }
+        if (message.recallHandle().isPresent()) {
+            bytes += CodedOutputStream.computeStringSize(
+                    ENTRY_RECALL_HANDLE, message.recallHandle().get());
+        }
+        return bytes;
+    }
+
+    private static void writeEntry(CodedOutputStream out, MessageResult message, byte[] status) throws IOException {
+        ByteBuffer id = message.messageId().slice();
+        out.writeByteArray(ENTRY_STATUS, status);
+        writeBytes(out, ENTRY_MESSAGE_ID, id);
+        if (message.transactionId().isPresent()) {
+            out.writeString(ENTRY_TRANSACTION_ID, message.transactionId().get());
+        } else {
+            writeBytes(out, ENTRY_TRANSACTION_ID, id.rewind());
+        }
+        if (message.error().isEmpty()) {
+            out.writeInt64(ENTRY_OFFSET, message.offset());
+        }
+        if (message.recallHandle().isPresent()) {
+            out.writeString(ENTRY_RECALL_HANDLE, message.recallHandle().get());
+        }
+    }
+
+    /** Writes a bytes field, advancing the buffer's position to its limit. */
+    private static void writeBytes(CodedOutputStream out, int field, ByteBuffer value) throws IOException {
+        out.writeTag(field, LENGTH_DELIMITED);
+        out.writeUInt32NoTag(value.remaining());
+        out.write(value);
+    }
+
+    private static int lengthDelimited(int field, int length) {
+        return CodedOutputStream.computeTagSize(field) + CodedOutputStream.computeUInt32SizeNoTag(length) + length;
+    }
+
+    private static boolean haveOneCode(List<MessageResult> messages) {
+        for (int i = 1; i < messages.size(); i++) {
+            if (code(messages.get(i)) != code(messages.get(0))) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private static Code code(MessageResult message) {
+        return message.error().isPresent()
+                ? ErrorStatuses.code(message.error().get().code())
+                : Code.OK;
+    }
+}

@@ -1,0 +1,11 @@
+package io.argosy.broker.protocol.rocketmq;
+
+/** Reports whether a restarted replica has caught up with its broker group. Thread-safe. */
+public interface StartupCatchUpStatus {
+
+    /** Returns whether the replica has caught up. Once true, the result never changes. */
+    boolean isOver();
+
+    /** Returns whether the replica lags so far that clients should use other replicas. */
+    boolean isFarBehind();
+}

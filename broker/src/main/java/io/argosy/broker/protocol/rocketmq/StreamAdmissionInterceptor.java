@@ -1,0 +1,69 @@
+package io.argosy.broker.protocol.rocketmq;
+
+import io.argosy.broker.leader.access.ClientAuthorizer;
+import io.argosy.proto.v2.Code;
+import io.argosy.server.listener.ByteBudget;
+import io.argosy.server.listener.ClientConnection;
+import io.argosy.wire.access.AuthenticationResult;
+import io.argosy.wire.protocol.ClientHeaders;
+import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.Status;
+
+/**
+ * Identifies the caller that opens a stream, and charges the stream to the caller's session memory. An unauthenticated
+ * caller may send only small requests, enough to receive its error.
+ */
+record StreamAdmissionInterceptor(ClientAuthorizer rights) implements ServerInterceptor {
+
+    /** The charge for an open Produce or Fetch stream, including a part of the responses that gRPC buffers for it. */
+    private static final int STREAM_BYTES = 16 << 10;
+
+    @Override
+    public <Q, A> ServerCall.Listener<Q> interceptCall(
+            ServerCall<Q, A> call, Metadata metadata, ServerCallHandler<Q, A> next) {
+        ClientHeaders headers = ClientHeaders.of(metadata);
+        // Admin tools and older clients send no client ID.
+        var problem = headers.idProblem().filter(status -> status.getCode() != Code.CLIENT_ID_REQUIRED);
+        if (problem.isPresent()) {
+            call.close(Status.INVALID_ARGUMENT.withDescription(problem.get().getMessage()), new Metadata());
+            return new ServerCall.Listener<>() {};
+        }
+        AuthenticationResult identity = rights.identify(headers);
+        ClientConnection connection = ClientConnection.of(call);
+        if (rights.identityError(identity).isPresent()) {
+            connection.keepSmall();
+            return next.startCall(call, metadata);
+        }
+        connection.chargeTo(identity.user());
+        if (call.getMethodDescriptor().getType() != MethodDescriptor.MethodType.BIDI_STREAMING) {
+            return next.startCall(
+                    call, metadata); // Admin calls must succeed even when the session memory is exhausted.
+        }
+        ByteBudget share = connection.shareOf(connection.limits().sessions(), identity.user());
+        if (!share.take(STREAM_BYTES)) {
+            call.close(
+                    Status.RESOURCE_EXHAUSTED.withDescription(
+                            "this caller has used up its share of the broker's session memory: close other streams"),
+                    new Metadata());
+            return new ServerCall.Listener<>() {};
+        }
+        return new SimpleForwardingServerCallListener<>(next.startCall(call, metadata)) {
+            @Override
+            public void onCancel() {
+                share.release(STREAM_BYTES);
+                super.onCancel();
+            }
+
+            @Override
+            public void onComplete() {
+                share.release(STREAM_BYTES);
+                super.onComplete();
+            }
+        };
+    }
+}

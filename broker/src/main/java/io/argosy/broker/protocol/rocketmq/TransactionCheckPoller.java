@@ -1,0 +1,118 @@
+package io.argosy.broker.protocol.rocketmq;
+
+import io.argosy.broker.leader.core.Leadership;
+import io.argosy.broker.leader.core.Leadership.View;
+import io.argosy.broker.leader.core.MonotonicScheduler;
+import io.argosy.proto.v1.ClientReport;
+import io.argosy.proto.v1.ClientReportAck;
+import io.argosy.proto.v1.ProducerQuestion;
+import io.argosy.raft.ReplicaId;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Polls the leader, which may be this replica, for transaction status checks for the locally connected producers. It
+ * polls once a second, and again immediately after delivering checks. Runs on the timer thread.
+ */
+final class TransactionCheckPoller {
+
+    private static final Logger log = LoggerFactory.getLogger(TransactionCheckPoller.class);
+
+    private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private final Leadership leadership;
+    private final TransactionCheckDispatcher questions;
+    private final Function<ReplicaId, RelayConnection> links;
+    private final MonotonicScheduler timers;
+
+    /** The leadership view to which the last status checks belong. */
+    private View askedFor = View.NONE;
+
+    private List<Long> asked = List.of();
+    /** The number of the last received check, for older leaders that number their checks consecutively. */
+    private long lastCheckNumber;
+
+    private volatile boolean stopped;
+
+    TransactionCheckPoller(
+            Leadership leadership,
+            TransactionCheckDispatcher questions,
+            Function<ReplicaId, RelayConnection> links,
+            MonotonicScheduler timers) {
+        this.leadership = leadership;
+        this.questions = questions;
+        this.links = links;
+        this.timers = timers;
+    }
+
+    void start() {
+        timers.schedule(PERIOD_NANOS, this::next);
+    }
+
+    void stop() {
+        stopped = true;
+    }
+
+    private void next() {
+        if (stopped) {
+            return;
+        }
+        View view = leadership.view();
+        if (!view.equals(askedFor)) {
+            askedFor = view;
+            asked = List.of();
+            lastCheckNumber = 0;
+        }
+        Set<String> topics = questions.topics();
+        if (view.leader().isEmpty() || (topics.isEmpty() && asked.isEmpty())) {
+            timers.schedule(PERIOD_NANOS, this::next);
+            return;
+        }
+        ClientReport report = ClientReport.newBuilder()
+                .setHeardQuestion(lastCheckNumber)
+                .setTellsAsked(true)
+                .addAllProducerTopics(topics)
+                .addAllProducers(questions.producers(topics))
+                .addAllAsked(asked)
+                .build();
+        ReplicaId leader = view.leader().get();
+        CompletableFuture<ClientReportAck> unused = CompletableFuture.completedFuture(report)
+                .thenCompose(
+                        told -> view.self() ? here(told) : links.apply(leader).report(told))
+                .whenComplete((ack, failure) -> timers.schedule(0, () -> answered(ack, failure)));
+    }
+
+    private CompletableFuture<ClientReportAck> here(ClientReport report) {
+        CompletableFuture<ClientReportAck> answer = new CompletableFuture<>();
+        questions.next(
+                report,
+                next -> answer.complete(
+                        ClientReportAck.newBuilder().addAllQuestions(next).build()));
+        return answer;
+    }
+
+    private void answered(@Nullable ClientReportAck ack, @Nullable Throwable failure) {
+        if (ack == null || ack.getNotLeader()) {
+            log.debug("could not fetch transaction status checks leader={}", askedFor.leader(), failure);
+            timers.schedule(PERIOD_NANOS, this::next); // The next poll reports the delivered checks again.
+            return;
+        }
+        asked = List.of();
+        List<ProducerQuestion> due = ack.getQuestionsList();
+        if (due.isEmpty()) {
+            timers.schedule(PERIOD_NANOS, this::next);
+            return;
+        }
+        lastCheckNumber = due.get(due.size() - 1).getNumber();
+        questions.deliver(due, written -> {
+            asked = written;
+            timers.schedule(written.isEmpty() ? PERIOD_NANOS : 0, this::next);
+        });
+    }
+}

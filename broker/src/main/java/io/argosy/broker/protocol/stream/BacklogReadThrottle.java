@@ -1,0 +1,83 @@
+package io.argosy.broker.protocol.stream;
+
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.DoubleSupplier;
+import java.util.function.LongSupplier;
+
+/**
+ * Throttles backlog reads in favor of producers: the higher the CPU load, the longer a disk thread pauses after each
+ * task. There is no pause while no messages are published, or while a reader gets fewer than four backlog messages per
+ * newly published message, so every reader catches up. Thread-safe.
+ */
+final class BacklogReadThrottle {
+
+    /** The interval at which the pause factor is recomputed. */
+    static final long WINDOW_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+
+    /** The minimum number of backlog messages that each reader gets per newly published message. */
+    static final int GAIN_MIN = 4;
+
+    /** The CPU load up to which threads do not pause. */
+    static final double EASY_LOAD = 0.35;
+
+    /** The ratio of pause time to work time at full CPU load. See {@code docs/reference/benchmarks.md}. */
+    static final int REST_MAX = 30;
+
+    private final DoubleSupplier cpuLoad;
+    private final LongSupplier newMessages;
+    private final LongSupplier readers;
+    private final LongSupplier nanoClock;
+    private final LongAdder oldMessages = new LongAdder();
+
+    // Guarded by this.
+    private long windowNanos;
+    private long newBefore;
+    private long oldBefore;
+    private double restFactor;
+
+    /**
+     * @param cpuLoad the machine's CPU load since the last call, from 0 to 1; negative if unknown
+     * @param newMessages the total number of published messages
+     * @param readers the current number of backlog readers
+     */
+    BacklogReadThrottle(
+            DoubleSupplier cpuLoad, LongSupplier newMessages, LongSupplier readers, LongSupplier nanoClock) {
+        this.cpuLoad = cpuLoad;
+        this.newMessages = newMessages;
+        this.readers = readers;
+        this.nanoClock = nanoClock;
+        this.windowNanos = nanoClock.getAsLong();
+        this.newBefore = newMessages.getAsLong();
+    }
+
+    /** Counts backlog messages that were sent to a reader. */
+    void sent(long messages) {
+        oldMessages.add(messages);
+    }
+
+    /** Returns how long a thread must pause after reading backlog messages for the given time. */
+    synchronized long pauseNanos(long workNanos) {
+        long nowNanos = nanoClock.getAsLong();
+        if (nowNanos - windowNanos >= WINDOW_NANOS) {
+            windowNanos = nowNanos;
+            recompute();
+        }
+        return Math.min(WINDOW_NANOS / 2, (long) (workNanos * restFactor));
+    }
+
+    private void recompute() {
+        long newNow = newMessages.getAsLong();
+        long oldNow = oldMessages.sum();
+        long came = newNow - newBefore;
+        long left = oldNow - oldBefore;
+        newBefore = newNow;
+        oldBefore = oldNow;
+        double load = cpuLoad.getAsDouble();
+        double wanted = came == 0 || left < GAIN_MIN * came * readers.getAsLong()
+                ? 0
+                : REST_MAX * Math.max(0, load - EASY_LOAD) / (1 - EASY_LOAD);
+        // Smooth the factor. Otherwise windows without pauses would alternate with windows that only pause.
+        restFactor = (restFactor + wanted) / 2;
+    }
+}

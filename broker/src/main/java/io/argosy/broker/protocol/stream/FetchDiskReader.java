@@ -1,0 +1,101 @@
+package io.argosy.broker.protocol.stream;
+
+import io.argosy.broker.state.queue.MessageRun;
+import io.argosy.raft.LogEntry;
+import io.argosy.raft.RaftNode.CorruptEntryException;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+
+/**
+ * Loads the log entries of one Fetch response from disk. Each read overwrites the thread's direct read buffer. A
+ * response refers to an ordinary entry in that buffer, so no read can follow it. Multi-queue entries are copied into
+ * the {@link MultiQueueEntryCache}, so a response can take their batches from several reads. Not thread-safe.
+ */
+final class FetchDiskReader {
+
+    /**
+     * The maximum number of batches of multi-queue entries in a response. It bounds the disk reads of a response, and
+     * leaves the entries in the cache for the response of the next queue.
+     */
+    static final int SHARED_RUNS_MAX = MultiQueueEntryCache.ENTRIES_MAX / 2;
+
+    private final List<MessageRun> runs;
+    private final MultiQueueEntryCache cache;
+    private final Function<long[], List<LogEntry>> log;
+
+    private List<LogEntry> lastRead = List.of();
+    private int nextInLastRead;
+    private boolean bufferInUse;
+    private int sharedRuns;
+
+    /** @param log reads the entry at the first of the log indexes, and as many of the others as fit into the buffer */
+    FetchDiskReader(List<MessageRun> runs, MultiQueueEntryCache cache, Function<long[], List<LogEntry>> log) {
+        this.runs = runs;
+        this.cache = cache;
+        this.log = log;
+    }
+
+    /**
+     * Returns the entry of a run, or empty if the response must end before that run. The first run always has an entry.
+     *
+     * @param position of the run in the list; must increase with each call
+     * @throws CorruptEntryException if the entry of the first run is corrupt
+     */
+    Optional<LogEntry> entryOf(int position) {
+        MessageRun run = runs.get(position);
+        if (!run.sharesEntry()) {
+            Optional<LogEntry> entry = load(position);
+            bufferInUse = true;
+            return entry;
+        }
+        if (++sharedRuns > SHARED_RUNS_MAX) {
+            return Optional.empty();
+        }
+        return cache.get(run.logIndex()).or(() -> {
+            Optional<LogEntry> copy = load(position).map(LogEntry::owned);
+            copy.ifPresent(cache::put);
+            return copy;
+        });
+    }
+
+    private Optional<LogEntry> load(int position) {
+        long logIndex = runs.get(position).logIndex();
+        for (; nextInLastRead < lastRead.size(); nextInLastRead++) {
+            if (lastRead.get(nextInLastRead).index() == logIndex) {
+                return Optional.of(lastRead.get(nextInLastRead));
+            }
+        }
+        if (bufferInUse) {
+            return Optional.empty();
+        }
+        try {
+            lastRead = log.apply(indexesFrom(position));
+        } catch (CorruptEntryException e) {
+            if (position == 0) {
+                throw e;
+            }
+            return Optional.empty(); // The next request starts at the corrupt entry, and gets the error.
+        }
+        nextInLastRead = 0;
+        return Optional.of(lastRead.get(0));
+    }
+
+    /** Returns the distinct log indexes from the run on, as far as the response may need them. */
+    private long[] indexesFrom(int position) {
+        long[] indexes = new long[runs.size() - position];
+        indexes[0] = runs.get(position).logIndex();
+        int count = 1;
+        int shared = sharedRuns;
+        for (MessageRun run : runs.subList(position + 1, runs.size())) {
+            if (run.sharesEntry() && ++shared > SHARED_RUNS_MAX) {
+                break;
+            }
+            if (indexes[count - 1] != run.logIndex()) {
+                indexes[count++] = run.logIndex();
+            }
+        }
+        return Arrays.copyOf(indexes, count);
+    }
+}

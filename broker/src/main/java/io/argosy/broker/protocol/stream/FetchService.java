@@ -1,0 +1,222 @@
+package io.argosy.broker.protocol.stream;
+
+import io.argosy.broker.leader.LeaderLayer;
+import io.argosy.broker.leader.quota.UserQuotaRegistry;
+import io.argosy.broker.state.queue.QueueAppendListener;
+import io.argosy.broker.state.topic.TopicCatalog;
+import io.argosy.proto.v1.FetchRequest;
+import io.argosy.server.listener.ClientConnection;
+import io.argosy.wire.access.AuthenticationResult;
+import io.argosy.wire.grpc.DaemonThreads;
+import io.argosy.wire.name.Namespaces;
+import io.argosy.wire.protocol.ClientHeaders;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import java.nio.ByteBuffer;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.DoubleSupplier;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * Serves Fetch streams from this replica's applied state. Any replica can do so, because committed messages never
+ * change. Separate thread pools ensure that reads from memory never wait for reads from disk.
+ */
+public final class FetchService implements AutoCloseable {
+
+    /** The extra space in a read buffer, for other log data between the entries of a response. */
+    private static final int BUFFER_SLACK_BYTES = 128 << 10;
+
+    /** The divisor of the response memory budget that limits one response, or the buffered responses of a stream. */
+    private static final int FREE_PARTS = 8;
+
+    private static final int READY_BYTES_MIN = 32 << 10;
+
+    private final LeaderLayer leading;
+    private final Function<ClientHeaders, AuthenticationResult> identities;
+    private final Supplier<Namespaces> namespaces;
+    private final UserQuotaRegistry quotas;
+    private final FetchConfig config;
+    private final ParkedFetchRegistry waiting = new ParkedFetchRegistry();
+    private final Set<FetchStream> streams = ConcurrentHashMap.newKeySet();
+    private final ExecutorService tailWorkers;
+    private final ExecutorService diskWorkers;
+    private final ThreadLocal<ByteBuffer> readBuffers;
+    private final MultiQueueEntryCache sharedEntries = new MultiQueueEntryCache();
+    private final BacklogReadThrottle pace;
+
+    private final AtomicLong unreadBytes = new AtomicLong();
+
+    private final LongAdder sentBytes = new LongAdder();
+    private final LongAdder diskBytes = new LongAdder();
+
+    /**
+     * @param identities authenticates a client from its headers
+     * @param namespaces supplies the isolated client namespaces
+     * @param cpuLoad the machine's CPU load since the last call, from 0 to 1; negative if unknown
+     * @param threadName the prefix of the worker thread names
+     */
+    public FetchService(
+            LeaderLayer leading,
+            Function<ClientHeaders, AuthenticationResult> identities,
+            Supplier<Namespaces> namespaces,
+            UserQuotaRegistry quotas,
+            DoubleSupplier cpuLoad,
+            String threadName,
+            FetchConfig config) {
+        this.leading = leading;
+        this.identities = identities;
+        this.namespaces = namespaces;
+        this.quotas = quotas;
+        this.config = config;
+        this.tailWorkers =
+                Executors.newFixedThreadPool(config.tailThreads(), DaemonThreads.numbered(threadName + "-tail"));
+        this.diskWorkers =
+                Executors.newFixedThreadPool(config.diskThreads(), DaemonThreads.numbered(threadName + "-disk"));
+        this.readBuffers = ThreadLocal.withInitial(
+                () -> ByteBuffer.allocateDirect(config.responseBytesMax() + BUFFER_SLACK_BYTES));
+        this.pace = new BacklogReadThrottle(
+                cpuLoad,
+                leading.state().queues()::appended,
+                () -> streams.stream().filter(FetchStream::isOnDisk).count(),
+                leading.timers()::nanoTime);
+        leading.state().topics().onChange(change -> {
+            if (change instanceof TopicCatalog.Change.Deleted) {
+                execute(
+                        false,
+                        () -> waiting.wakeTopics(
+                                id -> leading.state().topics().topic(id).isEmpty()));
+            }
+        });
+    }
+
+    /** Returns the listener that must be notified of new messages. */
+    public QueueAppendListener listener() {
+        return waiting;
+    }
+
+    ServerCall.Listener<FetchRequest> open(ServerCall<FetchRequest, OutboundFetchResponse> call, Metadata headers) {
+        FetchStream stream = new FetchStream(this, call, caller(call, headers));
+        streams.add(stream);
+        stream.begin();
+        return stream;
+    }
+
+    /** Returns the caller of a new stream. */
+    StreamCaller caller(ServerCall<?, ?> call, Metadata headers) {
+        return new StreamCaller(ClientHeaders.of(headers), identities, namespaces, ClientConnection.of(call));
+    }
+
+    /** Ends all streams. Their clients open new ones, possibly at another replica. */
+    void endStreams() {
+        streams.forEach(FetchStream::end);
+    }
+
+    /** Returns the number of open streams, for metrics. */
+    public int openStreams() {
+        return streams.size();
+    }
+
+    /** Returns the payload bytes sent since startup, for metrics. */
+    public long sentBytes() {
+        return sentBytes.sum();
+    }
+
+    /** Returns the part of {@link #sentBytes} that was read from disk. */
+    public long diskBytes() {
+        return diskBytes.sum();
+    }
+
+    /** Returns the size of the responses that clients have not read yet, for metrics. */
+    public long unreadBytes() {
+        return unreadBytes.get();
+    }
+
+    LeaderLayer leading() {
+        return leading;
+    }
+
+    UserQuotaRegistry quotas() {
+        return quotas;
+    }
+
+    FetchConfig config() {
+        return config;
+    }
+
+    ParkedFetchRegistry waiting() {
+        return waiting;
+    }
+
+    /** Returns the calling thread's buffer for reading log entries. */
+    ByteBuffer readBuffer() {
+        return readBuffers.get();
+    }
+
+    MultiQueueEntryCache sharedEntries() {
+        return sharedEntries;
+    }
+
+    void closed(FetchStream stream) {
+        streams.remove(stream);
+    }
+
+    void sent(int bytes) {
+        sentBytes.add(bytes);
+    }
+
+    /** Counts a response that was read from disk. The caller also calls {@link #sent}. */
+    void sentFromDisk(int bytes, long messages) {
+        diskBytes.add(bytes);
+        pace.sent(messages);
+    }
+
+    void execute(boolean disk, Runnable task) {
+        try {
+            (disk ? diskWorkers : tailWorkers).execute(task);
+        } catch (RejectedExecutionException e) {
+            // The broker is stopping. Its port is closed, and clients move to other replicas.
+            assert tailWorkers.isShutdown();
+        }
+    }
+
+    /** Pauses the calling disk thread in proportion to the work that it has just done. */
+    void pause(long workNanos) {
+        LockSupport.parkNanos(this, pace.pauseNanos(workNanos));
+    }
+
+    /**
+     * Returns the current response size limit. It shrinks while other clients hold much memory, so that active readers
+     * still progress.
+     */
+    int responseBytesMax() {
+        return (int) leading.responseBudget().share(config.responseBytesMax(), FREE_PARTS);
+    }
+
+    /**
+     * Returns the response bytes that a new stream may buffer. The n-th stream gets 1/n of an eighth of the response
+     * budget, so even many stalled streams together hold only a few eighths.
+     */
+    int readyBytes() {
+        long part = leading.responseBudget().max() / FREE_PARTS / Math.max(1, streams.size());
+        return (int) Math.max(READY_BYTES_MIN, Math.min(config.readyBytes(), part));
+    }
+
+    /** Adds to the size of the unread responses; a negative value subtracts. */
+    void addUnread(long bytes) {
+        unreadBytes.addAndGet(bytes);
+    }
+
+    @Override
+    public void close() {
+        tailWorkers.shutdownNow();
+        diskWorkers.shutdownNow();
+    }
+}

@@ -1,0 +1,34 @@
+package io.argosy.broker.protocol.stream;
+
+import io.argosy.raft.LogEntry;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * The multi-queue entries that were most recently fetched from disk. A consumer of many queues needs such an entry once
+ * for each of its batches, and the cache saves reading and verifying it each time. Committed entries never change, so
+ * nothing is invalidated. Thread-safe.
+ */
+final class MultiQueueEntryCache {
+
+    /**
+     * The capacity, which amounts to about 8 MiB because the leader limits a multi-queue entry to 32 KiB of batches.
+     */
+    static final int ENTRIES_MAX = 256;
+
+    /** The entries by log index, least recently used first. */
+    private final Map<Long, LogEntry> entries = new LinkedHashMap<>(2 * ENTRIES_MAX, 0.75f, true);
+
+    synchronized Optional<LogEntry> get(long logIndex) {
+        return Optional.ofNullable(entries.get(logIndex));
+    }
+
+    /** @param entry must not be a view of a buffer that is reused */
+    synchronized void put(LogEntry entry) {
+        entries.put(entry.index(), entry);
+        if (entries.size() > ENTRIES_MAX) {
+            entries.remove(entries.keySet().iterator().next());
+        }
+    }
+}

@@ -1,0 +1,152 @@
+package io.argosy.broker.protocol.stream;
+
+import io.argosy.broker.leader.LeaderLayer;
+import io.argosy.broker.leader.core.MonotonicScheduler;
+import io.argosy.broker.protocol.rocketmq.StreamService;
+import io.argosy.proto.v1.BulkGrpc;
+import io.argosy.proto.v1.FetchRequest;
+import io.argosy.server.listener.ByteBudget;
+import io.argosy.server.listener.ClientConnection;
+import io.argosy.server.listener.DecompressionRateLimiter;
+import io.argosy.wire.bulk.BulkRpcDescriptors;
+import io.argosy.wire.name.HostPortFormat;
+import io.argosy.wire.route.RouteSource;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.ServiceDescriptor;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
+
+/** The gRPC service for Produce and Fetch streams. It also holds the state that all Produce streams share. */
+public final class ProduceFetchService implements StreamService {
+
+    private static final MethodDescriptor<FetchRequest, OutboundFetchResponse> FETCH =
+            BulkGrpc.getFetchMethod().toBuilder(
+                            BulkGrpc.getFetchMethod().getRequestMarshaller(), new OutboundFetchResponse.Marshaller())
+                    .build();
+
+    private static final int SLOWED_PARTS = 8;
+
+    private final FetchService fetching;
+    private final LeaderLayer leading;
+
+    private final Supplier<List<RouteSource.Replica>> replicas;
+
+    private final ProduceMeter meter;
+
+    private final ByteBudget requests;
+    private final AtomicLong inFlightBytes = new AtomicLong();
+    private final ProducerIdOwnership owners;
+    private final DecompressionRateLimiter expansions;
+    private final Set<ProduceStream> streams = ConcurrentHashMap.newKeySet();
+    private volatile boolean ending;
+
+    /**
+     * @param replicas supplies the client addresses of all replicas, for redirects to the leader
+     * @param requests the memory budget for requests, shared with all other calls
+     */
+    public ProduceFetchService(
+            FetchService fetching,
+            Supplier<List<RouteSource.Replica>> replicas,
+            ByteBudget requests,
+            ProduceMeter meter) {
+        this.fetching = fetching;
+        this.leading = fetching.leading();
+        this.replicas = replicas;
+        this.meter = meter;
+        this.requests = requests;
+        MonotonicScheduler timers = leading.timers();
+        this.owners = new ProducerIdOwnership(timers::nanoTime);
+        this.expansions = new DecompressionRateLimiter(timers::nanoTime);
+        leading.leadership().onChange(() -> timers.schedule(0, () -> streams.forEach(ProduceStream::drain)));
+    }
+
+    @Override
+    public ServerServiceDefinition definition() {
+        ServiceDescriptor descriptor = ServiceDescriptor.newBuilder(BulkGrpc.SERVICE_NAME)
+                .setSchemaDescriptor(BulkGrpc.getServiceDescriptor().getSchemaDescriptor())
+                .addMethod(BulkRpcDescriptors.PRODUCE_SERVER)
+                .addMethod(FETCH)
+                .build();
+        return ServerServiceDefinition.builder(descriptor)
+                .addMethod(BulkRpcDescriptors.PRODUCE_SERVER, (call, headers) -> {
+                    ClientConnection.of(call).widen(ProduceLimits.DEFAULT.windowBytes());
+                    ProduceStream stream =
+                            new ProduceStream(call, fetching.caller(call, headers), this, leading, fetching.quotas());
+                    streams.add(stream);
+                    stream.open();
+                    if (ending) {
+                        stream.end();
+                    }
+                    return stream;
+                })
+                .addMethod(FETCH, fetching::open)
+                .build();
+    }
+
+    /** Ends each current and future stream once it has no request in flight, for a graceful shutdown. */
+    public void end() {
+        ending = true;
+        endStreams();
+    }
+
+    @Override
+    public void endStreams() {
+        streams.forEach(ProduceStream::end);
+        fetching.endStreams();
+    }
+
+    /** Returns the total size of the batches in flight, for metrics. */
+    public long inFlightBytes() {
+        return inFlightBytes.get();
+    }
+
+    void ended(ProduceStream stream) {
+        streams.remove(stream);
+    }
+
+    /** Returns the leader's client address; empty while no leader is known. */
+    String leaderAddress() {
+        Optional<Integer> leader = leading.leadership().view().leader().map(id -> id.value());
+        return leader.flatMap(id -> replicas.get().stream()
+                        .filter(replica -> replica.id() == id)
+                        .findFirst())
+                .map(replica -> HostPortFormat.text(replica.clientHost(), replica.clientPort()))
+                .orElse("");
+    }
+
+    ProducerIdOwnership owners() {
+        return owners;
+    }
+
+    DecompressionRateLimiter expansions() {
+        return expansions;
+    }
+
+    /** Returns the memory limit for one user's throttled requests, which leaves memory for other users. */
+    public long throttledBytesMax() {
+        return Math.min(ProduceLimits.DEFAULT.streamBytesMax(), requests.max() / SLOWED_PARTS);
+    }
+
+    ProduceMeter meter() {
+        return meter;
+    }
+
+    /** Reserves request memory for the user. Returns false if the budget is exhausted. */
+    boolean take(String user, int bytes) {
+        if (!requests.of(user).take(bytes)) {
+            return false;
+        }
+        inFlightBytes.addAndGet(bytes);
+        return true;
+    }
+
+    void release(String user, int bytes) {
+        inFlightBytes.addAndGet(-bytes);
+        requests.of(user).release(bytes);
+    }
+}

@@ -1,0 +1,83 @@
+package io.argosy.broker.protocol.stream;
+
+import io.argosy.broker.state.queue.CompactBatchApplier;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+
+/**
+ * Maps producer IDs to the users that own them, as seen by this replica since startup. Message IDs reveal the producer
+ * ID to every consumer. Without this check, another user could publish with that ID and higher sequence numbers, so
+ * that the real producer's batches would be dropped as duplicates. Thread-safe; each stream normally checks once.
+ */
+final class ProducerIdOwnership {
+
+    /** The maximum number of owners, equal to the number of producers that the replicated state tracks. */
+    private static final int MAX = 1_000_000;
+
+    private static final long CLEANUP_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+    private static final class Owner {
+        final String user;
+        int streams;
+        long leftNanos;
+
+        Owner(String user) {
+            this.user = user;
+        }
+    }
+
+    private final LongSupplier nanoClock;
+    private final Map<Long, Owner> owners = new HashMap<>();
+    private long lookedNanos;
+
+    ProducerIdOwnership(LongSupplier nanoClock) {
+        this.nanoClock = nanoClock;
+        this.lookedNanos = nanoClock.getAsLong();
+    }
+
+    /** Returns whether the producer ID belongs to another user. Always false for a caller without a user. */
+    synchronized boolean isOfAnother(long producer, String user) {
+        Owner owner = owners.get(producer);
+        return owner != null && !user.isEmpty() && !owner.user.equals(user);
+    }
+
+    /**
+     * Claims a producer ID for a user who has stored a batch with it.
+     *
+     * @return whether the claim was recorded; if so, call {@link #release} when the stream ends
+     */
+    synchronized boolean claim(long producer, String user) {
+        long now = nanoClock.getAsLong();
+        if (now - lookedNanos >= CLEANUP_NANOS) {
+            lookedNanos = now;
+            owners.values().removeIf(owner -> owner.streams == 0 && isForgotten(now - owner.leftNanos));
+        }
+        if (user.isEmpty() || (owners.size() >= MAX && !owners.containsKey(producer))) {
+            return false;
+        }
+        Owner owner = owners.computeIfAbsent(producer, first -> new Owner(user));
+        if (!owner.user.equals(user)) {
+            return false;
+        }
+        owner.streams++;
+        return true;
+    }
+
+    /**
+     * Returns whether the producer has been idle so long that the replicated state has dropped its sequence numbers
+     * too.
+     */
+    private static boolean isForgotten(long nanos) {
+        return nanos >= TimeUnit.MILLISECONDS.toNanos(CompactBatchApplier.WINDOW_MILLIS);
+    }
+
+    synchronized void release(long producer) {
+        Owner owner = owners.get(producer);
+        if (owner != null) {
+            owner.streams--;
+            owner.leftNanos = nanoClock.getAsLong();
+        }
+    }
+}

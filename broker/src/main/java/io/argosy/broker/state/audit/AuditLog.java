@@ -1,0 +1,217 @@
+package io.argosy.broker.state.audit;
+
+import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.RecordAuditEvent;
+import io.argosy.broker.state.store.CommandApplier;
+import io.argosy.broker.state.store.PendingWrites;
+import io.argosy.broker.state.store.StateStore;
+import io.argosy.broker.state.store.StateStore.Family;
+import io.argosy.raft.LogEntry;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+
+/**
+ * The audit log: numbers operator actions and retains the newest events of each bucket. The applier thread writes; any
+ * thread may read.
+ *
+ * <p>Events in the first layout have no bucket, and only other such events evict them.
+ */
+public final class AuditLog implements CommandApplier {
+
+    /** The number of audit events without a bucket that are retained. */
+    public static final int KEPT = 10_000;
+
+    private static final byte[] PREFIX = "change:".getBytes(StandardCharsets.US_ASCII);
+
+    // Row types of an audit event, in key order.
+    private static final byte NOTE = 0;
+    private static final byte OUTCOME = 1;
+    private static final byte NOTE_IN_BUCKET = 2;
+    private static final byte OUTCOME_IN_BUCKET = 3;
+
+    private static final byte[] NO_BUCKET = {};
+
+    /**
+     * One audit event.
+     *
+     * @param note the serialized description of the operator's action
+     * @param outcome the serialized outcome of the action; empty if none was reported
+     */
+    public record AuditEvent(long number, long millis, ByteBuffer note, Optional<ByteBuffer> outcome) {}
+
+    private final PendingWrites rows = new PendingWrites(Family.META);
+    /** The audit event numbers in each bucket, oldest first. */
+    private final Map<String, Deque<Long>> buckets = new HashMap<>();
+
+    private final Set<Long> inBuckets = new HashSet<>();
+    private final StateStore store;
+    private long last;
+    /** The number of the newest audit event that has no bucket. */
+    private long lastUnbucketed;
+
+    /** Loads the persisted state from the store. */
+    public AuditLog(StateStore store) {
+        this.store = store;
+        reload(store);
+    }
+
+    @Override
+    public void reload(StateStore from) {
+
+        rows.clear();
+        buckets.clear();
+        inBuckets.clear();
+        last = 0;
+        lastUnbucketed = 0;
+        from.scan(Family.META, key(0, NOTE), key(Long.MAX_VALUE, NOTE), (key, value) -> {
+            last = numberOf(key);
+            if (partOf(key) == NOTE) {
+                lastUnbucketed = last;
+            } else if (partOf(key) == NOTE_IN_BUCKET) {
+                addToBucket(readBucket(ByteBuffer.wrap(value, Long.BYTES, value.length - Long.BYTES)), last);
+            }
+            return true;
+        });
+    }
+
+    /** Adds an audit event to a bucket, and returns all event numbers in that bucket. */
+    private Deque<Long> addToBucket(String room, long number) {
+        Deque<Long> held = buckets.computeIfAbsent(room, name -> new ArrayDeque<>());
+        held.add(number);
+        inBuckets.add(number);
+        return held;
+    }
+
+    @Override
+    public Set<Command.Kind> kinds() {
+        return Set.of(Command.Kind.NOTE_CHANGE);
+    }
+
+    /** Records an audit event or its outcome, and returns the event's number. */
+    @Override
+    public Object sequence(LogEntry entry, ByteBuffer payload, long entryTimeMillis) {
+        RecordAuditEvent note = RecordAuditEvent.decode(payload);
+        if (note.eventNumber() != RecordAuditEvent.NEW) {
+            // An outcome may arrive after its audit event was evicted.
+            if (inBuckets.contains(note.eventNumber())) {
+                put(note.eventNumber(), OUTCOME_IN_BUCKET, entryTimeMillis, NO_BUCKET, note.content());
+            } else if (note.eventNumber() > lastUnbucketed - KEPT && note.eventNumber() <= lastUnbucketed) {
+                put(note.eventNumber(), OUTCOME, entryTimeMillis, NO_BUCKET, note.content());
+            }
+            return note.eventNumber();
+        }
+        last++;
+        if (note.bucket().isEmpty()) {
+            lastUnbucketed = last;
+            put(last, NOTE, entryTimeMillis, NO_BUCKET, note.content());
+            evict(last - KEPT, NOTE, OUTCOME);
+            return last;
+        }
+        byte[] name = note.bucket().getBytes(StandardCharsets.UTF_8);
+        byte[] room = ByteBuffer.allocate(Short.BYTES + name.length)
+                .putShort((short) name.length)
+                .put(name)
+                .array();
+        put(last, NOTE_IN_BUCKET, entryTimeMillis, room, note.content());
+        Deque<Long> held = addToBucket(note.bucket(), last);
+        while (held.size() > note.capacity()) {
+            long oldest = held.remove();
+            inBuckets.remove(oldest);
+            evict(oldest, NOTE_IN_BUCKET, OUTCOME_IN_BUCKET);
+        }
+        return last;
+    }
+
+    private void put(long number, byte part, long millis, byte[] room, ByteBuffer content) {
+        byte[] value = ByteBuffer.allocate(Long.BYTES + room.length + content.remaining())
+                .putLong(millis)
+                .put(room)
+                .put(content.duplicate())
+                .array();
+        rows.put(key(number, part), value);
+    }
+
+    private void evict(long number, byte note, byte outcome) {
+        if (number > 0) {
+            rows.delete(key(number, note));
+            rows.delete(key(number, outcome));
+        }
+    }
+
+    @Override
+    public void index(StateStore.Batch batch) {
+        rows.drainTo(batch);
+    }
+
+    /** Returns the newest audit events first, without filtering by content. */
+    public List<AuditEvent> newest(long before, long sinceMillis, int max) {
+        return newest(before, sinceMillis, max, note -> true);
+    }
+
+    /**
+     * Returns matching audit events, newest first.
+     *
+     * @param before the exclusive upper bound of event numbers; 0 for no bound
+     * @param wanted the filter on an event's serialized description
+     */
+    public List<AuditEvent> newest(long before, long sinceMillis, int max, Predicate<ByteBuffer> wanted) {
+        List<AuditEvent> changes = new ArrayList<>();
+        ByteBuffer[] outcome = {null};
+        store.scanBackwards(
+                Family.META, key(0, NOTE), key(before == 0 ? Long.MAX_VALUE : before, NOTE), (key, value) -> {
+                    ByteBuffer row = ByteBuffer.wrap(value);
+                    long millis = row.getLong();
+                    byte part = partOf(key);
+                    if (part == OUTCOME || part == OUTCOME_IN_BUCKET) {
+                        outcome[0] = row.slice().asReadOnlyBuffer();
+                        return true;
+                    }
+                    if (millis < sinceMillis) {
+                        return false;
+                    }
+                    if (part == NOTE_IN_BUCKET) {
+                        readBucket(row);
+                    }
+                    ByteBuffer content = row.slice().asReadOnlyBuffer();
+                    if (wanted.test(content)) {
+                        changes.add(new AuditEvent(numberOf(key), millis, content, Optional.ofNullable(outcome[0])));
+                    }
+                    outcome[0] = null;
+                    return changes.size() < max;
+                });
+        return changes;
+    }
+
+    /** Reads the bucket name from a row and advances the buffer past it. */
+    private static String readBucket(ByteBuffer row) {
+        byte[] room = new byte[row.getShort() & 0xffff];
+        row.get(room);
+        return new String(room, StandardCharsets.UTF_8);
+    }
+
+    private static byte[] key(long number, byte part) {
+        return ByteBuffer.allocate(PREFIX.length + Long.BYTES + 1)
+                .put(PREFIX)
+                .putLong(number)
+                .put(part)
+                .array();
+    }
+
+    private static long numberOf(byte[] key) {
+        return ByteBuffer.wrap(key).getLong(PREFIX.length);
+    }
+
+    private static byte partOf(byte[] key) {
+        return key[key.length - 1];
+    }
+}

@@ -1,0 +1,31 @@
+package io.argosy.broker.state.command;
+
+import java.nio.ByteBuffer;
+
+/**
+ * The command that cancels a delayed message or rolls back a half message. If the message's outcome record has expired,
+ * the command removes that record instead.
+ *
+ * @param ticket the ticket that identifies the pending message
+ * @param topicId the message's target topic
+ */
+public record CancelPendingMessage(long timestampMillis, long ticket, int topicId) implements Command {
+
+    @Override
+    public Kind kind() {
+        return Kind.WITHDRAW;
+    }
+
+    @Override
+    public ByteBuffer encode() {
+        return CommandCodec.begin(this, 8 + 4).putLong(ticket).putInt(topicId).flip();
+    }
+
+    /** @throws IllegalArgumentException if the bytes are not a WITHDRAW command of a known version */
+    public static CancelPendingMessage decode(ByteBuffer payload) {
+        return CommandCodec.decode(
+                payload,
+                Kind.WITHDRAW,
+                (timestampMillis, rest) -> new CancelPendingMessage(timestampMillis, rest.getLong(), rest.getInt()));
+    }
+}

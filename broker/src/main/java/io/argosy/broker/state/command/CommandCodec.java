@@ -1,0 +1,67 @@
+package io.argosy.broker.state.command;
+
+import io.argosy.broker.state.command.Command.Kind;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+
+/** Encodes and decodes the header that all commands share. */
+final class CommandCodec {
+
+    /** The default layout version. */
+    private static final byte VERSION = 1;
+
+    /** The layout version that marks settings copied from another broker group. */
+    private static final byte VERSION_COPY = 2;
+
+    private CommandCodec() {}
+
+    /**
+     * Returns the layout version of a settings command, which depends on whether it is a copy from another broker
+     * group.
+     */
+    static byte version(boolean copy) {
+        return copy ? VERSION_COPY : VERSION;
+    }
+
+    static boolean isCopy(ByteBuffer payload) {
+        return payload.remaining() >= Command.HEADER_BYTES && Command.versionOf(payload) == VERSION_COPY;
+    }
+
+    /** Decodes a command from the bytes after its header. */
+    @FunctionalInterface
+    interface BodyDecoder<C> {
+        C read(long timestampMillis, ByteBuffer rest);
+    }
+
+    /** Allocates the buffer for a command and writes its header. */
+    static ByteBuffer begin(Command command, int bodyBytes) {
+        return begin(command, VERSION, bodyBytes);
+    }
+
+    static ByteBuffer begin(Command command, byte version, int bodyBytes) {
+        ByteBuffer payload = ByteBuffer.allocate(Command.HEADER_BYTES + bodyBytes);
+        Command.putHeader(payload, command.kind(), version, command.timestampMillis());
+        return payload;
+    }
+
+    static <C> C decode(ByteBuffer payload, Kind kind, BodyDecoder<C> body) {
+        return decode(payload, kind, VERSION, body);
+    }
+
+    /**
+     * Validates the header and decodes the command's body.
+     *
+     * @throws IllegalArgumentException if the payload is truncated, or has another kind or version
+     */
+    static <C> C decode(ByteBuffer payload, Kind kind, byte version, BodyDecoder<C> body) {
+        if (Command.kindOf(payload) != kind || Command.versionOf(payload) != version) {
+            throw new IllegalArgumentException("not a " + kind + " command of version " + version);
+        }
+        ByteBuffer rest = payload.duplicate().position(payload.position() + Command.HEADER_BYTES);
+        try {
+            return body.read(Command.timestampMillisOf(payload), rest);
+        } catch (BufferUnderflowException | IndexOutOfBoundsException e) {
+            throw new IllegalArgumentException("truncated " + kind + " command", e);
+        }
+    }
+}

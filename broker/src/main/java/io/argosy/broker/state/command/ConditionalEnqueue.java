@@ -1,0 +1,260 @@
+package io.argosy.broker.state.command;
+
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The command that enqueues messages atomically with the state change that causes it, such as the end of a delay or an
+ * acknowledgement. The messages are therefore enqueued exactly once, even across a failover. The package documentation
+ * specifies the layout.
+ *
+ * @param cause the precondition, and the state change to apply if it holds
+ * @param messages the messages to enqueue. They have a client hash only if a client sent them, because the cause
+ *     already prevents duplicates
+ */
+public record ConditionalEnqueue(long timestampMillis, Cause cause, PublishBatch messages) implements Command {
+
+    private static final short PARTS = 1;
+    private static final byte DELIVER = 1;
+    private static final byte DEAD_LETTER = 4;
+    private static final byte ATOMIC_SEND = 5;
+    private static final byte REDRIVE_TO_GROUP = 6;
+
+    /** The position of the encoded cause, which follows the header, the number of parts and the part's kind. */
+    private static final int SUBJECT_POSITION = HEADER_BYTES + 3;
+
+    /** The reason for enqueuing the messages, which is also the precondition of the command. */
+    public sealed interface Cause {
+
+        /** The message that this entry moves into or out of a dead-letter queue; empty for other causes. */
+        default Optional<LeasedMessage> movedMessage() {
+            if (this instanceof RedriveToGroup redrive) {
+                return Optional.of(redrive.deadLetter());
+            }
+            return this instanceof LeasedMessage settled ? Optional.of(settled) : Optional.empty();
+        }
+
+        private byte part() {
+            if (this instanceof RedriveToGroup) {
+                return REDRIVE_TO_GROUP;
+            }
+            return this instanceof PendingDue ? DELIVER : this instanceof LeasedMessage ? DEAD_LETTER : ATOMIC_SEND;
+        }
+
+        private byte[] encode() {
+            if (this instanceof PendingDue due) {
+                return due.subject();
+            }
+            if (this instanceof RedriveToGroup redrive) {
+                return redrive.subject();
+            }
+            return this instanceof LeasedMessage settled ? settled.subject() : ((AtomicSend) this).subject();
+        }
+
+        private static Cause decode(byte part, ByteBuffer subject) {
+            return switch (part) {
+                case DELIVER -> PendingDue.of(subject);
+                case DEAD_LETTER -> LeasedMessage.of(subject);
+                case ATOMIC_SEND -> AtomicSend.of(subject);
+                case REDRIVE_TO_GROUP -> RedriveToGroup.of(subject);
+                default -> throw new IllegalArgumentException("RELEASE command with unknown parts");
+            };
+        }
+    }
+
+    /**
+     * The cause for pending messages whose delivery time has come or whose transaction commits. Only messages that are
+     * still pending are enqueued.
+     *
+     * @param tickets the ticket of each message
+     */
+    public record PendingDue(List<Long> tickets) implements Cause {
+        public PendingDue {
+            tickets = List.copyOf(tickets);
+        }
+
+        private byte[] subject() {
+            ByteBuffer subject = ByteBuffer.allocate(8 * tickets.size());
+            tickets.forEach(subject::putLong);
+            return subject.array();
+        }
+
+        private static PendingDue of(ByteBuffer subject) {
+            List<Long> tickets = new ArrayList<>();
+            while (subject.hasRemaining()) {
+                tickets.add(subject.getLong());
+            }
+            return new PendingDue(tickets);
+        }
+    }
+
+    /**
+     * A leased message that a consumer group acknowledges, either because it is dead-lettered or as an input of an
+     * atomic send ({@link AtomicSend}). The precondition is that its lease still has this nonce.
+     *
+     * @param topicId the topic that contains the leased message
+     */
+    public record LeasedMessage(String group, int topicId, int queueId, long offset, long nonce) implements Cause {
+
+        private byte[] subject() {
+            byte[] name = CommandStringCodec.encode(group);
+            ByteBuffer subject = ByteBuffer.allocate(name.length + 4 + 4 + 8 + 8);
+            return subject.put(name)
+                    .putInt(topicId)
+                    .putInt(queueId)
+                    .putLong(offset)
+                    .putLong(nonce)
+                    .array();
+        }
+
+        private static LeasedMessage of(ByteBuffer subject) {
+            return new LeasedMessage(
+                    CommandStringCodec.get(subject),
+                    subject.getInt(),
+                    subject.getInt(),
+                    subject.getLong(),
+                    subject.getLong());
+        }
+    }
+
+    /**
+     * A dead-letter message returns to its topic for one consumer group. The target is stored here and not in the
+     * message, so that a client can neither forge it nor copy it to another topic with the message's properties.
+     *
+     * @param targetGroup the only consumer group that receives the message
+     * @param deadLetter the message in the dead-letter queue, whose lease must still be valid
+     */
+    public record RedriveToGroup(String targetGroup, LeasedMessage deadLetter) implements Cause {
+
+        private byte[] subject() {
+            byte[] name = CommandStringCodec.encode(targetGroup);
+            byte[] source = deadLetter.subject();
+            ByteBuffer subject = ByteBuffer.allocate(name.length + source.length);
+            return subject.put(name).put(source).array();
+        }
+
+        private static RedriveToGroup of(ByteBuffer subject) {
+            return new RedriveToGroup(CommandStringCodec.get(subject), LeasedMessage.of(subject));
+        }
+    }
+
+    /**
+     * The target queue of the next {@code count} messages of an atomic send. Targets take the entry's messages in
+     * order.
+     */
+    public record QueueTarget(int topicId, int queueId, int count) {}
+
+    /**
+     * The cause for an atomic send: a client publishes to several queues and acknowledges its input messages in one
+     * step. The precondition is that all queues exist and all leases are still valid.
+     *
+     * @param settled the input messages to acknowledge, each with the nonce of its lease
+     */
+    public record AtomicSend(List<QueueTarget> targets, List<LeasedMessage> settled) implements Cause {
+
+        private static final int PLACE_BYTES = 10;
+
+        public AtomicSend {
+            targets = List.copyOf(targets);
+            settled = List.copyOf(settled);
+        }
+
+        private byte[] subject() {
+            List<byte[]> inputs = settled.stream().map(LeasedMessage::subject).toList();
+            int inputBytes = inputs.stream().mapToInt(input -> input.length).sum();
+            ByteBuffer subject = ByteBuffer.allocate(2 + PLACE_BYTES * targets.size() + inputBytes);
+            subject.putShort((short) targets.size());
+            for (QueueTarget place : targets) {
+                subject.putInt(place.topicId).putInt(place.queueId).putShort((short) place.count);
+            }
+            inputs.forEach(subject::put);
+            return subject.array();
+        }
+
+        private static AtomicSend of(ByteBuffer subject) {
+            List<QueueTarget> places = new ArrayList<>();
+            for (int left = subject.getShort() & 0xffff; left > 0; left--) {
+                places.add(new QueueTarget(subject.getInt(), subject.getInt(), subject.getShort() & 0xffff));
+            }
+            List<LeasedMessage> settled = new ArrayList<>();
+            while (subject.hasRemaining()) {
+                settled.add(LeasedMessage.of(subject));
+            }
+            return new AtomicSend(places, settled);
+        }
+    }
+
+    public ConditionalEnqueue {
+        if (cause instanceof PendingDue due && due.tickets.size() != messages.count()) {
+            throw new IllegalArgumentException(messages.count() + " messages with " + due.tickets.size() + " tickets");
+        }
+        if (cause instanceof AtomicSend together
+                && together.targets.stream().mapToInt(QueueTarget::count).sum() != messages.count()) {
+            throw new IllegalArgumentException(messages.count() + " messages for " + together.targets);
+        }
+    }
+
+    @Override
+    public Kind kind() {
+        return Kind.RELEASE;
+    }
+
+    @Override
+    public ByteBuffer encode() {
+        byte[] subject = cause.encode();
+        ByteBuffer batch = messages.encode();
+        ByteBuffer payload = CommandCodec.begin(this, 3 + 4 + subject.length + 4 + batch.remaining());
+        payload.putShort(PARTS).put(cause.part()).putInt(subject.length).put(subject);
+        return payload.putInt(batch.remaining()).put(batch).flip();
+    }
+
+    /** @throws IllegalArgumentException if the bytes are not a RELEASE command of a known version */
+    public static ConditionalEnqueue decode(ByteBuffer payload) {
+        return CommandCodec.decode(payload, Kind.RELEASE, (timestampMillis, rest) -> {
+            short parts = rest.getShort();
+            byte part = rest.get();
+            if (parts != PARTS) {
+                throw new IllegalArgumentException("RELEASE command with unknown parts");
+            }
+            int subjectBytes = rest.getInt();
+            ByteBuffer subject = rest.slice(rest.position(), subjectBytes);
+            Cause cause = Cause.decode(part, subject);
+            if (subject.hasRemaining()) {
+                throw new IllegalArgumentException("RELEASE command with a subject of " + subjectBytes + " bytes");
+            }
+            return new ConditionalEnqueue(timestampMillis, cause, PublishBatch.of(messages(payload)));
+        });
+    }
+
+    private static ByteBuffer messages(ByteBuffer payload) {
+        long subjectAt = (long) payload.position() + SUBJECT_POSITION;
+        long lengthAt = subjectAt + 4 + (subjectAt + 4 <= payload.limit() ? payload.getInt((int) subjectAt) : 0);
+        int length = lengthAt >= subjectAt && lengthAt + 4 <= payload.limit() ? payload.getInt((int) lengthAt) : -1;
+        if (length < 0 || lengthAt + 4 + length != payload.limit()) {
+            throw new IllegalArgumentException("RELEASE command of " + payload.remaining() + " bytes is truncated");
+        }
+        return payload.slice((int) lengthAt + 4, length);
+    }
+
+    /**
+     * Returns the only consumer group that may receive the messages of a command of any kind; empty if all groups may.
+     */
+    public static Optional<String> targetGroupOf(ByteBuffer payload) {
+        if (Command.kindOf(payload) != Kind.RELEASE
+                || payload.get(payload.position() + SUBJECT_POSITION - 1) != REDRIVE_TO_GROUP) {
+            return Optional.empty();
+        }
+        return Optional.of(((RedriveToGroup) decode(payload).cause()).targetGroup());
+    }
+
+    /** Returns the publish command nested in a release payload, or the payload itself for other command kinds. */
+    public static ByteBuffer publishPayload(ByteBuffer payload) {
+        Kind kind = Command.kindOf(payload);
+        if (kind == Kind.RELEASE_COMPACT) {
+            return EnqueuePendingCompact.decode(payload).batch().bytes();
+        }
+        return kind == Kind.RELEASE ? messages(payload) : payload;
+    }
+}

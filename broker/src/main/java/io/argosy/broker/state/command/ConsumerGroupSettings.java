@@ -1,0 +1,287 @@
+package io.argosy.broker.state.command;
+
+import io.argosy.server.session.ClientSettingsPolicy;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The settings of a consumer group, as used in commands and in the group's stored row. An empty value means "unchanged"
+ * in a command and "default" in a row.
+ * <pre>
+ * id  value
+ *  2  maximum delivery attempts (4)
+ *  3  redelivery delays after failed attempts, milliseconds (8 each)
+ *  4  starting position in a queue that the group has never read (1): 1 earliest, 2 latest
+ *  5  end of a pause, epoch milliseconds (8), and its reason, UTF-8
+ *  6  how long a filter applies after its last consumer left, milliseconds (8); from feature level 6 on
+ *  7  modification time (8), {@link SettingsTimestamp}; from feature level 9 on
+ *  8  behavior when all messages fail (1): 1 back off, 2 continue; from feature level 9 on
+ * 10  acknowledgement timeout, milliseconds (8); from feature level 11 on
+ * </pre>
+ * Ids 1 and 9 occur only in rows. In a command, the value 0 or an empty list of delays resets the setting to its
+ * default.
+ */
+public record ConsumerGroupSettings(
+        Optional<Integer> attempts,
+        Optional<List<Duration>> delays,
+        Optional<StartPosition> start,
+        Optional<Pause> pause,
+        Optional<Duration> keepFilters,
+        Optional<AllFailPolicy> ifAllFail,
+        Optional<Duration> ackTimeout,
+        long changedMillis) {
+
+    public static final ConsumerGroupSettings NONE =
+            new ConsumerGroupSettings(Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty());
+
+    /** The default time for which a filter still applies after its last consumer left. */
+    public static final Duration KEEP_FILTERS_DEFAULT = Duration.ofDays(1);
+
+    /** The shortest acknowledgement timeout. */
+    public static final Duration ACK_TIMEOUT_MIN = Duration.ofSeconds(30);
+
+    /** The acknowledgement timeout of a new consumer group, except in FIFO topics. */
+    public static final Duration ACK_TIMEOUT_DEFAULT = Duration.ofMinutes(15);
+
+    /** The longest acknowledgement timeout. */
+    public static final Duration ACK_TIMEOUT_MAX = Duration.ofHours(3);
+
+    private static final byte ATTEMPTS = 2;
+    private static final byte DELAYS = 3;
+    private static final byte START = 4;
+    private static final byte PAUSE = 5;
+    private static final byte KEEP_FILTERS = 6;
+    private static final byte CHANGED = 7;
+    private static final byte IF_ALL_FAIL = 8;
+    private static final byte ACK_TIMEOUT = 10;
+
+    /** Returns the maximum number of delivery attempts: the group's own setting, or the default. */
+    public int effectiveAttempts() {
+        return attempts.orElse(ClientSettingsPolicy.DEFAULT.deliveryAttempts());
+    }
+
+    /** Returns the redelivery delays: the group's own setting, or the default. */
+    public List<Duration> effectiveDelays() {
+        return delays.orElse(ClientSettingsPolicy.DEFAULT.redeliveryDelays());
+    }
+
+    /**
+     * Returns whether the group backs off when all messages fail. By default it does, unless it has its own attempt
+     * limit, which promises dead-lettering after that many attempts.
+     */
+    public boolean waitsIfAllFail() {
+        return ifAllFail.map(AllFailPolicy.WAIT::equals).orElse(attempts.isEmpty());
+    }
+
+    /** The behavior of a consumer group when all of its messages fail. The codes are persisted. */
+    public enum AllFailPolicy {
+        /** Resets the setting to its default; occurs only in commands. */
+        DEFAULT(0),
+        WAIT(1),
+        GO_ON(2);
+
+        private final byte code;
+
+        AllFailPolicy(int code) {
+            this.code = (byte) code;
+        }
+
+        private static AllFailPolicy ofCode(byte code) {
+            return EnumCodes.find(
+                    values(), each -> each.code, code, "consumer group action for when all messages fail");
+        }
+    }
+
+    /** The starting position in a queue that the consumer group has never read. The codes are persisted. */
+    public enum StartPosition {
+        EARLIEST(1),
+        LATEST(2);
+
+        private final byte code;
+
+        StartPosition(int code) {
+            this.code = (byte) code;
+        }
+
+        private static StartPosition ofCode(byte code) {
+            return EnumCodes.find(values(), each -> each.code, code, "starting position of a consumer group");
+        }
+    }
+
+    /**
+     * A pause of all deliveries to a consumer group.
+     *
+     * @param untilMillis the end of the pause in epoch milliseconds; 0 resumes the group
+     */
+    public record Pause(long untilMillis, String reason) {}
+
+    public ConsumerGroupSettings {
+        delays = delays.map(List::copyOf);
+    }
+
+    /** Creates settings with only the values that feature level 3 supports. */
+    public ConsumerGroupSettings(
+            Optional<Integer> attempts,
+            Optional<List<Duration>> delays,
+            Optional<StartPosition> start,
+            Optional<Pause> pause) {
+        this(attempts, delays, start, pause, Optional.empty());
+    }
+
+    /** Creates settings without a modification time. */
+    public ConsumerGroupSettings(
+            Optional<Integer> attempts,
+            Optional<List<Duration>> delays,
+            Optional<StartPosition> start,
+            Optional<Pause> pause,
+            Optional<Duration> keepFilters) {
+        this(attempts, delays, start, pause, keepFilters, Optional.empty(), Optional.empty(), 0);
+    }
+
+    /** Returns these settings with another retention time for the filters of offline consumers. */
+    public ConsumerGroupSettings keepingFilters(Optional<Duration> time) {
+        return new ConsumerGroupSettings(attempts, delays, start, pause, time, ifAllFail, ackTimeout, changedMillis);
+    }
+
+    /** Returns these settings with another behavior for when all messages fail. */
+    public ConsumerGroupSettings ifAllFail(Optional<AllFailPolicy> what) {
+        return new ConsumerGroupSettings(attempts, delays, start, pause, keepFilters, what, ackTimeout, changedMillis);
+    }
+
+    /** Returns these settings with another acknowledgement timeout. */
+    public ConsumerGroupSettings ackTimeout(Optional<Duration> timeout) {
+        return new ConsumerGroupSettings(
+                attempts, delays, start, pause, keepFilters, ifAllFail, timeout, changedMillis);
+    }
+
+    /** Returns whether the group starts at the latest offset, skipping messages stored before it subscribed. */
+    public boolean startsAtTheEnd() {
+        return start.equals(Optional.of(StartPosition.LATEST));
+    }
+
+    /** Returns these settings with another modification time. */
+    public ConsumerGroupSettings changedAt(long millis) {
+        return new ConsumerGroupSettings(attempts, delays, start, pause, keepFilters, ifAllFail, ackTimeout, millis);
+    }
+
+    /**
+     * Returns whether these settings take precedence over the others. The later modification time wins, and ties are
+     * broken by comparing the encoded bytes. Settings without a time were meant for one broker group only, and win only
+     * against empty settings.
+     */
+    public boolean isNewerThan(ConsumerGroupSettings other) {
+        if (changedMillis != other.changedMillis) {
+            return changedMillis > other.changedMillis;
+        }
+        return (changedMillis != 0 || other.equals(NONE)) && Arrays.compare(encode(), other.encode()) > 0;
+    }
+
+    /** Returns whether these settings make a group behave differently from a group without settings. */
+    public boolean hasEffect(long nowMillis) {
+        return attempts.isPresent()
+                || delays.isPresent()
+                || start.isPresent()
+                || keepFilters.isPresent()
+                || ifAllFail.isPresent()
+                || ackTimeout.isPresent()
+                || pause.filter(until -> until.untilMillis > nowMillis).isPresent();
+    }
+
+    /** Returns these settings overridden by the values present in {@code other}. The modification time is unchanged. */
+    public ConsumerGroupSettings mergedWith(ConsumerGroupSettings other) {
+        return new ConsumerGroupSettings(
+                other.attempts.or(() -> attempts).filter(number -> number > 0),
+                other.delays.or(() -> delays).filter(list -> !list.isEmpty()),
+                other.start.or(() -> start),
+                other.pause.or(() -> pause).filter(until -> until.untilMillis > 0),
+                other.keepFilters.or(() -> keepFilters).filter(time -> !time.isZero()),
+                other.ifAllFail.or(() -> ifAllFail).filter(what -> what != AllFailPolicy.DEFAULT),
+                other.ackTimeout.or(() -> ackTimeout).filter(time -> !time.isZero()),
+                changedMillis);
+    }
+
+    /** Returns the number of attributes that {@link #encode} writes. */
+    public int count() {
+        return (attempts.isPresent() ? 1 : 0)
+                + (delays.isPresent() ? 1 : 0)
+                + (start.isPresent() ? 1 : 0)
+                + (pause.isPresent() ? 1 : 0)
+                + (keepFilters.isPresent() ? 1 : 0)
+                + (ifAllFail.isPresent() ? 1 : 0)
+                + (ackTimeout.isPresent() ? 1 : 0)
+                + (changedMillis != 0 ? 1 : 0);
+    }
+
+    /** Encodes each attribute as id (1 byte), length (2 bytes) and value. */
+    public byte[] encode() {
+        byte[] reason = pause.map(Pause::reason).orElse("").getBytes(StandardCharsets.UTF_8);
+        int delayBytes = 8 * delays.map(List::size).orElse(0);
+        ByteBuffer bytes = ByteBuffer.allocate(count() * 3 + 4 + delayBytes + 1 + 8 + reason.length + 8 + 8 + 1 + 8);
+        attempts.ifPresent(number -> bytes.put(ATTEMPTS).putShort((short) 4).putInt(number));
+        delays.ifPresent(list -> {
+            bytes.put(DELAYS).putShort((short) delayBytes);
+            list.forEach(delay -> bytes.putLong(delay.toMillis()));
+        });
+        start.ifPresent(value -> bytes.put(START).putShort((short) 1).put(value.code));
+        pause.ifPresent(value -> bytes.put(PAUSE)
+                .putShort((short) (8 + reason.length))
+                .putLong(value.untilMillis)
+                .put(reason));
+        keepFilters.ifPresent(
+                time -> bytes.put(KEEP_FILTERS).putShort((short) 8).putLong(time.toMillis()));
+        if (changedMillis != 0) {
+            bytes.put(CHANGED).putShort((short) 8).putLong(changedMillis);
+        }
+        ifAllFail.ifPresent(what -> bytes.put(IF_ALL_FAIL).putShort((short) 1).put(what.code));
+        ackTimeout.ifPresent(time -> bytes.put(ACK_TIMEOUT).putShort((short) 8).putLong(time.toMillis()));
+        return Arrays.copyOf(bytes.array(), bytes.position());
+    }
+
+    /**
+     * Reads one attribute value from the source, and returns these settings with that attribute.
+     *
+     * @throws IllegalArgumentException if the attribute is unknown
+     */
+    public ConsumerGroupSettings with(byte id, ByteBuffer source, int length) {
+        if (id == ATTEMPTS && length == 4) {
+            return with(Optional.of(source.getInt()), delays, start, pause);
+        } else if (id == DELAYS && length % 8 == 0) {
+            List<Duration> list = new ArrayList<>();
+            for (int left = length / 8; left > 0; left--) {
+                list.add(Duration.ofMillis(source.getLong()));
+            }
+            return with(attempts, Optional.of(list), start, pause);
+        } else if (id == START && length == 1) {
+            return with(attempts, delays, Optional.of(StartPosition.ofCode(source.get())), pause);
+        } else if (id == PAUSE && length >= 8) {
+            long untilMillis = source.getLong();
+            byte[] reason = new byte[length - 8];
+            source.get(reason);
+            Pause decoded = new Pause(untilMillis, new String(reason, StandardCharsets.UTF_8));
+            return with(attempts, delays, start, Optional.of(decoded));
+        } else if (id == KEEP_FILTERS && length == 8) {
+            return keepingFilters(Optional.of(Duration.ofMillis(source.getLong())));
+        } else if (id == CHANGED && length == 8) {
+            return changedAt(source.getLong());
+        } else if (id == IF_ALL_FAIL && length == 1) {
+            return ifAllFail(Optional.of(AllFailPolicy.ofCode(source.get())));
+        } else if (id == ACK_TIMEOUT && length == 8) {
+            return ackTimeout(Optional.of(Duration.ofMillis(source.getLong())));
+        }
+        throw new IllegalArgumentException("unknown setting " + id + " of a consumer group, " + length + " bytes");
+    }
+
+    private ConsumerGroupSettings with(
+            Optional<Integer> attempts,
+            Optional<List<Duration>> delays,
+            Optional<StartPosition> start,
+            Optional<Pause> pause) {
+        return new ConsumerGroupSettings(
+                attempts, delays, start, pause, keepFilters, ifAllFail, ackTimeout, changedMillis);
+    }
+}

@@ -1,0 +1,100 @@
+package io.argosy.broker.state.command;
+
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The command that copies pending messages into the state store because their log entries are about to be trimmed. It
+ * applies only to messages that are still pending in the log. Their tickets and delivery times do not change.
+ */
+public record CopyPendingToStore(long timestampMillis, List<Message> messages, List<Batch> batches) implements Command {
+
+    /** The encoded size of each message in addition to its own bytes. */
+    public static final int MESSAGE_OVERHEAD_BYTES = 16;
+
+    /**
+     * The parts of a pending message that only its log entry had.
+     *
+     * @param tagHash the hash of the tag, as stored in the queue index
+     */
+    public record Message(long ticket, int tagHash, ByteBuffer bytes) {}
+
+    /**
+     * A copy of a whole HOLD_COMPACT entry. Copied individually, small messages would take several times the space that
+     * the trim frees.
+     */
+    public record Batch(long logIndex, StorePendingCompact hold) {}
+
+    public CopyPendingToStore {
+        messages = List.copyOf(messages);
+        batches = List.copyOf(batches);
+    }
+
+    public CopyPendingToStore(long timestampMillis, List<Message> messages) {
+        this(timestampMillis, messages, List.of());
+    }
+
+    /** Returns the number of messages, including those in the batches. */
+    public int count() {
+        return messages.size()
+                + batches.stream().mapToInt(each -> each.hold.batch().count()).sum();
+    }
+
+    @Override
+    public Kind kind() {
+        return Kind.KEEP;
+    }
+
+    @Override
+    public ByteBuffer encode() {
+        int sizeBytes = messages.stream()
+                .mapToInt(message -> MESSAGE_OVERHEAD_BYTES + message.bytes.remaining())
+                .sum();
+        List<ByteBuffer> holds =
+                batches.stream().map(each -> each.hold.encode()).toList();
+        int batchesBytes =
+                holds.stream().mapToInt(hold -> 12 + hold.remaining()).sum();
+        ByteBuffer payload =
+                CommandCodec.begin(this, 4 + sizeBytes + 4 + batchesBytes).putInt(messages.size());
+        for (Message message : messages) {
+            payload.putLong(message.ticket)
+                    .putInt(message.tagHash)
+                    .putInt(message.bytes.remaining())
+                    .put(message.bytes.duplicate());
+        }
+        payload.putInt(batches.size());
+        for (int i = 0; i < batches.size(); i++) {
+            payload.putLong(batches.get(i).logIndex)
+                    .putInt(holds.get(i).remaining())
+                    .put(holds.get(i));
+        }
+        return payload.flip();
+    }
+
+    /** @throws IllegalArgumentException if the bytes are not a KEEP command of a known version */
+    public static CopyPendingToStore decode(ByteBuffer payload) {
+        return CommandCodec.decode(payload, Kind.KEEP, (timestampMillis, rest) -> {
+            List<Message> messages = new ArrayList<>();
+            for (int left = rest.getInt(); left > 0; left--) {
+                messages.add(new Message(rest.getLong(), rest.getInt(), sized(rest)));
+            }
+            List<Batch> batches = new ArrayList<>();
+            for (int left = rest.getInt(); left > 0; left--) {
+                batches.add(new Batch(rest.getLong(), StorePendingCompact.decode(sized(rest))));
+            }
+            if (rest.hasRemaining()) {
+                throw new IllegalArgumentException("KEEP command with " + rest.remaining() + " bytes too many");
+            }
+            return new CopyPendingToStore(timestampMillis, messages, batches);
+        });
+    }
+
+    /** Reads a length-prefixed byte range and advances the buffer past it. */
+    private static ByteBuffer sized(ByteBuffer rest) {
+        int length = rest.getInt();
+        ByteBuffer bytes = rest.slice(rest.position(), length);
+        rest.position(rest.position() + length);
+        return bytes;
+    }
+}

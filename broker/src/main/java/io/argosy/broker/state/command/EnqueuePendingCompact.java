@@ -1,0 +1,40 @@
+package io.argosy.broker.state.command;
+
+import io.argosy.wire.batch.CompactBatch;
+import java.nio.ByteBuffer;
+import java.util.stream.LongStream;
+
+/**
+ * The command that enqueues all messages of a {@link StorePendingCompact} entry in their original compact batch. As with
+ * {@link ConditionalEnqueue}, only messages that are still pending are enqueued.
+ *
+ * @param firstTicket the ticket of the first message; the other tickets are consecutive
+ */
+public record EnqueuePendingCompact(long timestampMillis, long firstTicket, CompactBatch batch) implements Command {
+
+    public ConditionalEnqueue.PendingDue cause() {
+        return new ConditionalEnqueue.PendingDue(LongStream.range(firstTicket, firstTicket + batch.count())
+                .boxed()
+                .toList());
+    }
+
+    @Override
+    public Kind kind() {
+        return Kind.RELEASE_COMPACT;
+    }
+
+    @Override
+    public ByteBuffer encode() {
+        ByteBuffer payload = CommandCodec.begin(this, 8 + batch.sizeBytes());
+        return payload.putLong(firstTicket).put(batch.bytes()).flip();
+    }
+
+    /** @throws IllegalArgumentException if the bytes are not a RELEASE_COMPACT command of a known version */
+    public static EnqueuePendingCompact decode(ByteBuffer payload) {
+        return CommandCodec.decode(
+                payload,
+                Kind.RELEASE_COMPACT,
+                (timestampMillis, rest) ->
+                        new EnqueuePendingCompact(timestampMillis, rest.getLong(), CompactBatch.of(rest.slice())));
+    }
+}

@@ -1,0 +1,73 @@
+package io.argosy.broker.state.command;
+
+import java.nio.ByteBuffer;
+
+/**
+ * The command that records an operator action in the audit log before it runs, or records its outcome afterwards. The
+ * package documentation specifies the layout.
+ *
+ * @param eventNumber the number of the audit event whose outcome this is; {@link #NEW} for a new event
+ * @param bucket the bucket that retains the new event; empty for the first layout, which has no buckets
+ * @param capacity the capacity of that bucket
+ * @param content the serialized event or outcome, from position to limit; opaque to the state machine
+ */
+public record RecordAuditEvent(long timestampMillis, long eventNumber, String bucket, int capacity, ByteBuffer content)
+        implements Command {
+
+    public static final long NEW = 0;
+
+    private static final byte VERSION = 1;
+    private static final byte VERSION_WITH_BUCKET = 2;
+
+    public RecordAuditEvent {
+        content = content.asReadOnlyBuffer();
+        if (!bucket.isEmpty() && (eventNumber != NEW || capacity < 1)) {
+            throw new IllegalArgumentException("change " + eventNumber + " and a room for " + capacity);
+        }
+    }
+
+    /**
+     * Creates the command in the first layout, without a bucket, which every broker version with an audit log can
+     * apply.
+     */
+    public RecordAuditEvent(long timestampMillis, long eventNumber, ByteBuffer content) {
+        this(timestampMillis, eventNumber, "", 0, content);
+    }
+
+    @Override
+    public Kind kind() {
+        return Kind.NOTE_CHANGE;
+    }
+
+    @Override
+    public ByteBuffer encode() {
+        byte[] name = CommandStringCodec.encode(bucket);
+        int roomBytes = bucket.isEmpty() ? 0 : name.length + 4;
+        ByteBuffer payload = CommandCodec.begin(
+                this, bucket.isEmpty() ? VERSION : VERSION_WITH_BUCKET, 8 + roomBytes + 4 + content.remaining());
+        payload.putLong(eventNumber);
+        if (!bucket.isEmpty()) {
+            payload.put(name).putInt(capacity);
+        }
+        return payload.putInt(content.remaining()).put(content.duplicate()).flip();
+    }
+
+    /** @throws IllegalArgumentException if the bytes are not a NOTE_CHANGE command of a known version */
+    public static RecordAuditEvent decode(ByteBuffer payload) {
+        boolean hasRoom = payload.remaining() >= HEADER_BYTES && Command.versionOf(payload) == VERSION_WITH_BUCKET;
+        return CommandCodec.decode(
+                payload, Kind.NOTE_CHANGE, hasRoom ? VERSION_WITH_BUCKET : VERSION, (timestampMillis, rest) -> {
+                    long about = rest.getLong();
+                    String room = hasRoom ? CommandStringCodec.get(rest) : "";
+                    int kept = hasRoom ? rest.getInt() : 0;
+                    int length = rest.getInt();
+                    if (length < 0 || length > rest.remaining()) {
+                        throw new IllegalArgumentException(
+                                "NOTE_CHANGE command with a content of " + length + " bytes");
+                    }
+                    byte[] content = new byte[length];
+                    rest.get(content);
+                    return new RecordAuditEvent(timestampMillis, about, room, kept, ByteBuffer.wrap(content));
+                });
+    }
+}

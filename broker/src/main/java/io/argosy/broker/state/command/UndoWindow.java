@@ -1,0 +1,57 @@
+package io.argosy.broker.state.command;
+
+import java.time.Duration;
+
+/**
+ * The grace periods in which destructive operations can be undone (docs/adr/0024). Log entries carry the resulting
+ * deadlines.
+ */
+public final class UndoWindow {
+
+    /** How long a deleted topic or consumer group can be restored. */
+    public static final Duration DELETION = Duration.ofDays(1);
+
+    /** The delay before a shortened retention takes effect. */
+    public static final Duration RETENTION = Duration.ofHours(1);
+
+    /**
+     * The maximum number of soft-deleted topics, and separately of consumer groups. Exceeding it purges the oldest.
+     * Replicas must agree on the limit, so changing it needs a feature level.
+     */
+    public static final int DELETED_MAX = 10_000;
+
+    private UndoWindow() {}
+
+    /** The action to take on a soft-deleted topic or consumer group. The codes are persisted. */
+    public enum Action {
+        GONE(0),
+        /** Restores the topic or consumer group, unless its name is in use. */
+        BACK(1),
+        /** Restores the topic or consumer group, and soft-deletes the one that currently has its name. */
+        REPLACE(2);
+
+        private final byte code;
+
+        Action(int code) {
+            this.code = (byte) code;
+        }
+
+        public byte code() {
+            return code;
+        }
+
+        /** @throws IllegalArgumentException if no step has this code */
+        public static Action ofCode(byte code) {
+            return EnumCodes.find(values(), each -> each.code, code, "step after a deletion");
+        }
+    }
+
+    /** The result of restoring or purging a soft-deleted topic or consumer group. */
+    public enum Result {
+        /** The action succeeded, or the topic or consumer group had already been restored under this name. */
+        DONE,
+        NAME_TAKEN,
+        /** No matching soft-deleted topic or consumer group exists. */
+        MISSING
+    }
+}

@@ -1,0 +1,880 @@
+package io.argosy.broker.state.group;
+
+import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.ConditionalEnqueue;
+import io.argosy.broker.state.command.ConfigureConsumerGroup;
+import io.argosy.broker.state.command.ConsumerGroupSettings;
+import io.argosy.broker.state.command.ExtendTopicToGroup.Subscriber;
+import io.argosy.broker.state.command.ResolveDeletion;
+import io.argosy.broker.state.command.RetainFilters;
+import io.argosy.broker.state.command.RetainedFilter;
+import io.argosy.broker.state.command.SettingsTimestamp;
+import io.argosy.broker.state.command.UndoWindow;
+import io.argosy.broker.state.group.ConsumeCommand.QueueChange;
+import io.argosy.broker.state.group.ConsumerProgressStore.StoredGroup;
+import io.argosy.broker.state.group.ConsumerProgressStore.StoredQueue;
+import io.argosy.broker.state.queue.QueueOffsetRanges;
+import io.argosy.broker.state.store.CommandApplier;
+import io.argosy.broker.state.store.StateStore;
+import io.argosy.raft.LogEntry;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
+import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * The consumer groups and their progress, as applied on this replica. The state is held in memory and persisted with
+ * each apply batch.
+ *
+ * <p>Only the applier thread writes. Readers, such as a new leader or admin requests, copy data under the same lock.
+ * Queuing their reads to the applier would make them wait for its disk writes.
+ */
+public final class ConsumerGroupTable implements ConsumerGroupViews, CommandApplier {
+
+    private static final int DELETIONS_MAX = 1000;
+
+    /**
+     * The time that push consumers get to finish their in-flight messages of a restored topic. Replicas must agree on
+     * it.
+     */
+    private static final long AFTER_RETURN_MILLIS = 30_000;
+
+    private final Map<String, Group> groups = new TreeMap<>();
+    /** The soft-deleted consumer groups, by id. Their progress changes only when a topic is purged. */
+    private final Map<Integer, Group> softDeleted = new TreeMap<>();
+
+    private final IntPredicate topicExists;
+    private final IntPredicate topicShown;
+    private final QueueOffsetRanges ends;
+    private final BooleanSupplier ackTimeoutsOn;
+    private int lastGroupId;
+    /** The id of the first group that was created with acknowledgement timeouts on; 0 if there is none. Ids ascend. */
+    private int firstAtLevel11;
+    /** The lowest valid receipt handle nonce for consumer groups created from now on. */
+    private long handlesFrom;
+
+    // Counts from the start of this process, so applying an entry must not depend on it.
+    private long settingsChanges;
+    /** The most recently deleted consumer groups, each with the modification time of its settings. */
+    private final Map<String, Long> deletions = new LinkedHashMap<>();
+
+    // Changes that are not yet written to the store; applier thread only.
+    private final Set<AppliedQueue> touched = new LinkedHashSet<>();
+    private final Set<Group> unwritten = new LinkedHashSet<>();
+    private final Set<Group> refiltered = new LinkedHashSet<>();
+    private final Set<Integer> deletedTopics = new LinkedHashSet<>();
+    /** The group rows to delete, because the group was purged or its key changed. */
+    private final List<StoredGroup> vacated = new ArrayList<>();
+
+    private final List<Integer> purged = new ArrayList<>();
+    private final Set<RemovedTopic> forgotten = new LinkedHashSet<>();
+    private boolean firstAtLevel11Unwritten;
+
+    private record RemovedTopic(int groupId, int topicId) {}
+
+    /**
+     * Loads the consumer groups and their progress from the store.
+     *
+     * @param topicExists whether a topic id exists as of the entry being applied, including soft-deleted topics
+     * @param topicShown whether a topic id is not soft-deleted; soft-deleted topics report no lag and no failing
+     *     messages
+     * @param ends the offset ranges of queues, for the views that operators see
+     * @param ackTimeoutsOn whether the feature level has acknowledgement timeouts, as of the entry being applied
+     */
+    public ConsumerGroupTable(
+            StateStore store,
+            IntPredicate topicExists,
+            IntPredicate topicShown,
+            QueueOffsetRanges ends,
+            BooleanSupplier ackTimeoutsOn) {
+        this.ackTimeoutsOn = ackTimeoutsOn;
+        this.topicExists = topicExists;
+        this.topicShown = topicShown;
+        this.ends = ends;
+        load(store);
+    }
+
+    @Override
+    public synchronized void reload(StateStore store) {
+        groups.clear();
+        lastGroupId = 0;
+        touched.clear();
+        unwritten.clear();
+        refiltered.clear();
+        deletedTopics.clear();
+        softDeleted.clear();
+        vacated.clear();
+        purged.clear();
+        forgotten.clear();
+        firstAtLevel11Unwritten = false;
+        settingsChanges++;
+        load(store);
+    }
+
+    private void load(StateStore store) {
+        ConsumerProgressStore.GroupCounters memory = ConsumerProgressStore.loadCounters(store);
+        lastGroupId = memory.lastGroupId();
+        handlesFrom = memory.handlesFrom();
+        firstAtLevel11 = ConsumerProgressStore.loadFirstAtLevel11(store);
+        for (StoredGroup stored : ConsumerProgressStore.loadGroups(store)) {
+            Group group = new Group(stored);
+            if (stored.deletedUntilMillis() == 0) {
+                groups.put(stored.name(), group);
+            } else {
+                softDeleted.put(stored.groupId(), group);
+            }
+            lastGroupId = Math.max(lastGroupId, stored.groupId());
+            ConsumerProgressStore.loadProgress(
+                    store,
+                    stored.groupId(),
+                    (queue, progress) -> group.topics
+                            .computeIfAbsent(queue.topicId(), topic -> new TreeMap<>())
+                            .put(queue.queueId(), new AppliedQueue(queue, progress)),
+                    group.filters::put);
+        }
+    }
+
+    @Override
+    public Set<Command.Kind> kinds() {
+        return Set.of(
+                Command.Kind.CONSUME,
+                Command.Kind.DELETE_GROUP,
+                Command.Kind.DELETED_GROUP,
+                Command.Kind.FORGET_TOPIC,
+                Command.Kind.CONFIGURE_GROUP,
+                Command.Kind.KEEP_FILTERS);
+    }
+
+    @Override
+    public Object sequence(LogEntry entry, ByteBuffer payload, long entryTimeMillis) {
+        switch (Command.kindOf(payload)) {
+            case DELETE_GROUP -> delete(DeleteConsumerGroup.decode(payload));
+            case DELETED_GROUP -> {
+                return resolveDeletion(ResolveDeletion.decode(payload), entryTimeMillis);
+            }
+            case FORGET_TOPIC -> forget(DeleteTopicProgress.decode(payload));
+            case CONFIGURE_GROUP -> configure(ConfigureConsumerGroup.decode(payload), entryTimeMillis);
+            case KEEP_FILTERS -> keep(RetainFilters.decode(payload));
+            default -> apply(ConsumeCommand.decode(payload), entryTimeMillis);
+        }
+        return NO_RESULT;
+    }
+
+    private synchronized void configure(ConfigureConsumerGroup command, long entryTimeMillis) {
+        boolean isNew = !groups.containsKey(command.name());
+        if (isNew) {
+            create(command.name(), entryTimeMillis);
+        }
+        Group group = Objects.requireNonNull(groups.get(command.name()));
+        StoredGroup old = group.stored;
+        ConsumerGroupSettings said = command.settings();
+        if (command.copy() && !said.isNewerThan(old.settings())) {
+            return;
+        }
+        ConsumerGroupSettings settings = command.copy()
+                ? said
+                : old.settings()
+                        .mergedWith(said)
+                        .changedAt(SettingsTimestamp.after(
+                                old.settings().changedMillis(), said.changedMillis(), entryTimeMillis));
+        group.stored = new StoredGroup(old.name(), old.groupId(), old.createdMillis(), old.handlesFrom(), settings);
+        group.onlyCopied = command.copy() && (isNew || group.onlyCopied);
+        settingsChanges++;
+        unwritten.add(group);
+    }
+
+    /** Returns a counter that increases with each settings change. It restarts with the process. */
+    public synchronized long settingsChanges() {
+        return settingsChanges;
+    }
+
+    /**
+     * Returns whether to copy a consumer group's settings from another broker group. A deletion reaches broker groups
+     * one at a time, so a copy from one that still has the consumer group must not recreate it here.
+     */
+    public synchronized boolean shouldCopy(String name, ConsumerGroupSettings theirs, long nowMillis) {
+        return groups.containsKey(name)
+                ? theirs.isNewerThan(settings(name))
+                : theirs.hasEffect(nowMillis) && theirs.changedMillis() > deletions.getOrDefault(name, -1L);
+    }
+
+    /**
+     * Returns whether the consumer group exists here only because its settings were copied from another broker group.
+     * An operator may still be about to create it.
+     */
+    public synchronized boolean isOnlyCopied(String name) {
+        Group group = groups.get(name);
+        return group != null && group.onlyCopied;
+    }
+
+    /**
+     * Starts the given consumer groups at the first message of a topic that was just extended to this broker group.
+     * Applier thread only.
+     */
+    public synchronized void topicSpread(int topicId, int queueCount, List<Subscriber> readers, long entryTimeMillis) {
+        for (Subscriber reader : readers) {
+            ProgressChange start = reader.pulls() ? new ProgressChange.PullCommitted(0) : new ProgressChange.Opened(0);
+            List<QueueChange> changes = IntStream.range(0, queueCount)
+                    .mapToObj(queueId -> new QueueChange(new GroupQueueKey(reader.group(), topicId, queueId), start))
+                    .toList();
+            apply(new ConsumeCommand(entryTimeMillis, List.of(reader.group()), changes), entryTimeMillis);
+            keep(new RetainFilters(entryTimeMillis, reader.group(), topicId, reader.filters()));
+        }
+    }
+
+    /** Returns the consumer groups that have progress in the topic, sorted by name. */
+    public synchronized List<Subscriber> readers(int topicId) {
+        List<Subscriber> readers = new ArrayList<>();
+        groups.forEach((name, group) -> {
+            Map<Integer, AppliedQueue> queues = group.topics.getOrDefault(topicId, Map.of());
+            if (!queues.isEmpty()) {
+                boolean pulls = queues.values().stream().noneMatch(queue -> queue.progress.opened());
+                readers.add(new Subscriber(name, pulls, keptFilters(name, topicId)));
+            }
+        });
+        return readers;
+    }
+
+    /**
+     * Returns the ids, ascending, of the topics that the group has consumed with acknowledgements and not only by
+     * pulling.
+     */
+    public synchronized List<Integer> receivedTopics(String name) {
+        return topicsOf(name).entrySet().stream()
+                .filter(topic -> topic.getValue().values().stream().anyMatch(queue -> queue.progress.opened()))
+                .map(Map.Entry::getKey)
+                .toList();
+    }
+
+    /** Returns whether the consumer group has progress in the topic. */
+    public synchronized boolean hasProgress(String name, int topicId) {
+        return topicsOf(name).containsKey(topicId);
+    }
+
+    private synchronized void keep(RetainFilters command) {
+        Group group = groups.get(command.group());
+        if (group != null && topicExists.test(command.topicId())) {
+            List<RetainedFilter> changed = RetainedFilterMerger.merge(
+                    group.filters.getOrDefault(command.topicId(), List.of()), command.filters());
+            group.filters.put(command.topicId(), changed);
+            group.refiltered.add(command.topicId());
+            refiltered.add(group);
+        }
+    }
+
+    /** Returns the group's stored filters for the topic, which may apply even if no connected consumer uses them. */
+    @Override
+    public synchronized List<RetainedFilter> keptFilters(String name, int topicId) {
+        return named(name)
+                .map(group -> group.filters.getOrDefault(topicId, List.of()))
+                .orElse(List.of());
+    }
+
+    @Override
+    public synchronized ConsumerGroupSettings settings(String name) {
+        return named(name).map(group -> group.stored.settings()).orElse(ConsumerGroupSettings.NONE);
+    }
+
+    /** Returns whether the feature level has acknowledgement timeouts. */
+    public boolean hasAckTimeouts() {
+        return ackTimeoutsOn.getAsBoolean();
+    }
+
+    /**
+     * Returns the effective acknowledgement timeout. It defaults to the maximum for groups that predate the feature, so
+     * that an upgrade causes no duplicates, and for FIFO topics, where an expired lease can break the order.
+     */
+    public synchronized Duration ackTimeout(String name, boolean fifo) {
+        Group group = groups.get(name);
+        boolean predatesFeature = group == null
+                ? !ackTimeoutsOn.getAsBoolean()
+                : firstAtLevel11 == 0 || group.stored.groupId() < firstAtLevel11;
+        return settings(name)
+                .ackTimeout()
+                .orElse(
+                        fifo || predatesFeature
+                                ? ConsumerGroupSettings.ACK_TIMEOUT_MAX
+                                : ConsumerGroupSettings.ACK_TIMEOUT_DEFAULT);
+    }
+
+    /**
+     * Acknowledges a message that is dead-lettered, redriven or consumed by an atomic send, provided that its lease
+     * still has the expected nonce.
+     *
+     * @return whether the message was acknowledged
+     */
+    public synchronized boolean ackLeased(ConditionalEnqueue.LeasedMessage settled, long entryTimeMillis) {
+        Group group = groups.get(settled.group());
+        Optional<AppliedQueue> queue = leasedQueue(settled);
+        if (group != null && queue.isPresent()) {
+            queue.get().apply(new ProgressChange.Acked(settled.offset(), 1), entryTimeMillis, ends);
+            group.changes++;
+            touched.add(queue.get());
+        }
+        return queue.isPresent();
+    }
+
+    /** Returns whether the message's lease still has the expected nonce, so that {@link #ackLeased} would succeed. */
+    public synchronized boolean hasLease(ConditionalEnqueue.LeasedMessage settled) {
+        return leasedQueue(settled).isPresent();
+    }
+
+    private Optional<AppliedQueue> leasedQueue(ConditionalEnqueue.LeasedMessage settled) {
+        return find(new GroupQueueKey(settled.group(), settled.topicId(), settled.queueId()))
+                .filter(queue -> queue.progress
+                        .lease(settled.offset())
+                        .filter(lease -> lease.nonce() == settled.nonce())
+                        .isPresent());
+    }
+
+    private synchronized void delete(DeleteConsumerGroup command) {
+        Group group = groups.remove(command.name());
+        if (group == null) {
+            return;
+        }
+        handlesFrom = Math.max(handlesFrom, command.handlesFrom());
+        if (command.untilMillis() == 0) {
+            purge(group);
+        } else {
+            move(group, group.stored.deletedUntil(command.untilMillis()));
+            softDeleted.put(group.stored.groupId(), group);
+            if (softDeleted.size() > UndoWindow.DELETED_MAX) {
+                purge(Collections.min(
+                        softDeleted.values(), Comparator.comparingLong(each -> each.stored.deletedUntilMillis())));
+            }
+        }
+        deletions.remove(command.name());
+        deletions.put(command.name(), group.stored.settings().changedMillis());
+        if (deletions.size() > DELETIONS_MAX) {
+            deletions.remove(deletions.keySet().iterator().next());
+        }
+    }
+
+    /** Deletes the consumer group and its progress permanently. */
+    private void purge(Group group) {
+        softDeleted.remove(group.stored.groupId());
+        group.topics.values().forEach(queues -> touched.removeAll(queues.values()));
+        unwritten.remove(group);
+        refiltered.remove(group);
+        vacated.add(group.stored);
+        purged.add(group.stored.groupId());
+    }
+
+    /** Moves the group's row to another key. Its progress is keyed by group id and does not move. */
+    private void move(Group group, StoredGroup to) {
+        vacated.add(group.stored);
+        group.stored = to;
+        unwritten.add(group);
+    }
+
+    private synchronized UndoWindow.Result resolveDeletion(ResolveDeletion command, long entryTimeMillis) {
+        Group group = softDeleted.get(command.id());
+        Group other = groups.get(command.name());
+        if (group == null) {
+            return other != null && other.stored.groupId() == command.id()
+                    ? UndoWindow.Result.DONE
+                    : UndoWindow.Result.MISSING;
+        }
+        StoredGroup old = group.stored;
+        if (command.step() == UndoWindow.Action.GONE) {
+            if (old.deletedUntilMillis() != command.untilMillis()) {
+                return UndoWindow.Result.MISSING;
+            }
+            purge(group);
+            return UndoWindow.Result.DONE;
+        }
+        if (other != null && command.step() == UndoWindow.Action.BACK) {
+            return UndoWindow.Result.NAME_TAKEN;
+        }
+        softDeleted.remove(old.groupId());
+        ConsumerGroupSettings settings = old.settings();
+        if (command.step() == UndoWindow.Action.REPLACE) {
+            settings = settings.changedAt(SettingsTimestamp.ofReplacement(
+                    settings.changedMillis(), settings(command.name()).changedMillis(), entryTimeMillis));
+            delete(new DeleteConsumerGroup(
+                    command.timestampMillis(), command.name(), command.stamp(), command.untilMillis()));
+        }
+        move(group, new StoredGroup(command.name(), old.groupId(), old.createdMillis(), command.stamp(), settings));
+        groups.put(command.name(), group);
+        group.changes++;
+        settingsChanges++;
+        return UndoWindow.Result.DONE;
+    }
+
+    /**
+     * A soft-deleted consumer group, which can be restored until the deadline.
+     *
+     * @param topicIds the topics in which the group has progress
+     */
+    public record DeletedGroup(String name, int groupId, long untilMillis, List<Integer> topicIds) {}
+
+    /** Returns the soft-deleted consumer groups, sorted by id. */
+    public synchronized List<DeletedGroup> deleted() {
+        return softDeleted.values().stream()
+                .map(group -> new DeletedGroup(
+                        group.stored.name(),
+                        group.stored.groupId(),
+                        group.stored.deletedUntilMillis(),
+                        List.copyOf(group.topics.keySet())))
+                .toList();
+    }
+
+    private Stream<Group> stored() {
+        return Stream.concat(groups.values().stream(), softDeleted.values().stream());
+    }
+
+    private Optional<Group> named(String name) {
+        return Optional.ofNullable(groups.get(name));
+    }
+
+    /** Returns a consumer group's queues by topic ID and queue ID; empty if the group does not exist. */
+    private Map<Integer, Map<Integer, AppliedQueue>> topicsOf(String name) {
+        return named(name).map(group -> group.topics).orElse(Map.of());
+    }
+
+    private Map<Integer, AppliedQueue> queuesOf(String name, int topicId) {
+        return topicsOf(name).getOrDefault(topicId, Map.of());
+    }
+
+    private Optional<AppliedQueue> find(GroupQueueKey ref) {
+        return Optional.ofNullable(queuesOf(ref.group(), ref.topicId()).get(ref.queueId()));
+    }
+
+    private synchronized void forget(DeleteTopicProgress command) {
+        Group group = groups.get(command.group());
+        if (group != null) {
+            forget(group, command.topicId());
+            forgotten.add(new RemovedTopic(group.stored.groupId(), command.topicId()));
+        }
+    }
+
+    private void forget(Group group, int topicId) {
+        Optional.ofNullable(group.topics.remove(topicId)).ifPresent(queues -> touched.removeAll(queues.values()));
+        group.filters.remove(topicId);
+        group.refiltered.remove(topicId);
+    }
+
+    synchronized void apply(ConsumeCommand command, long entryTimeMillis) {
+        for (String name : command.groups()) {
+            if (!groups.containsKey(name)) {
+                create(name, entryTimeMillis);
+            }
+        }
+        for (QueueChange change : command.changes()) {
+            // The leader may have proposed this change before it saw the topic's deletion. Applying it would leak the
+            // progress forever.
+            if (topicExists.test(change.queue().topicId())) {
+                AppliedQueue queue = queue(change.queue());
+                queue.apply(change.change(), entryTimeMillis, ends);
+                named(change.queue().group()).ifPresent(group -> group.changes++);
+                touched.add(queue);
+            }
+        }
+    }
+
+    @Override
+    public synchronized void index(StateStore.Batch batch) {
+        // Deletions come first, because a new group with another id may already use the same name.
+        vacated.forEach(group -> ConsumerProgressStore.deleteRow(batch, group));
+        purged.forEach(groupId -> ConsumerProgressStore.deleteProgress(batch, groupId));
+        if (!vacated.isEmpty()) {
+            ConsumerProgressStore.putCounters(batch, new ConsumerProgressStore.GroupCounters(lastGroupId, handlesFrom));
+        }
+        vacated.clear();
+        purged.clear();
+        unwritten.forEach(group -> ConsumerProgressStore.putGroup(batch, group.stored));
+        if (firstAtLevel11Unwritten) {
+            ConsumerProgressStore.putFirstAtLevel11(batch, firstAtLevel11);
+            firstAtLevel11Unwritten = false;
+        }
+        for (int topicId : deletedTopics) {
+            stored().forEach(group -> ConsumerProgressStore.deleteTopic(batch, group.stored.groupId(), topicId));
+        }
+        forgotten.forEach(each -> ConsumerProgressStore.deleteTopic(batch, each.groupId, each.topicId));
+        forgotten.clear();
+        touched.forEach(queue -> queue.persist(batch));
+        refiltered.forEach(group -> group.persistFilters(batch));
+        refiltered.clear();
+        unwritten.clear();
+        touched.clear();
+        deletedTopics.clear();
+    }
+
+    /** Removes the progress of all groups in a purged topic, whose id is never reused. Applier thread only. */
+    public synchronized void topicDeleted(int topicId) {
+        stored().forEach(group -> forget(group, topicId));
+        deletedTopics.add(topicId);
+    }
+
+    /**
+     * Shortens the leases that push consumers hold in a restored topic, without counting a delivery attempt. Their
+     * acknowledgements were rejected while the topic was deleted, so the messages would otherwise stay invisible for
+     * hours. Applier thread only.
+     */
+    public synchronized void topicRestored(int topicId, long entryTimeMillis) {
+        long untilMillis = entryTimeMillis + AFTER_RETURN_MILLIS;
+        for (Group group : groups.values()) {
+            for (AppliedQueue queue :
+                    group.topics.getOrDefault(topicId, Map.of()).values()) {
+                new TreeMap<>(queue.progress.leases()).forEach((offset, lease) -> {
+                    if (lease.autoRenew() && lease.visibleAtMillis() > untilMillis) {
+                        Lease shorter =
+                                lease.isStale() ? lease.visibleAt(untilMillis) : lease.released(false, untilMillis);
+                        queue.apply(new ProgressChange.Leased(offset, 1, shorter), entryTimeMillis, ends);
+                        touched.add(queue);
+                    }
+                });
+            }
+        }
+    }
+
+    /**
+     * Returns the lowest valid receipt handle nonce. Lower nonces belong to an earlier consumer group of the same name.
+     */
+    public synchronized long handlesFrom(String group) {
+        return named(group).map(known -> known.stored.handlesFrom()).orElse(handlesFrom);
+    }
+
+    /** Returns a counter that increases with each change of the group's progress; 0 if the group does not exist. */
+    public synchronized long changes(String group) {
+        return named(group).map(known -> known.changes).orElse(0L);
+    }
+
+    /**
+     * Returns whether the group has consumed messages that are still retained, and would receive them again if its
+     * progress were deleted.
+     */
+    public boolean consumedRetained(String name) {
+        // Query the offsets without the lock, because they may need a store read, which would block the applier.
+        Map<GroupQueueKey, Long> stored = new HashMap<>();
+        firstUnread(name)
+                .keySet()
+                .forEach(queue -> stored.put(queue, ends.minOffset(queue.topicId(), queue.queueId())));
+        synchronized (this) {
+            return topicsOf(name).entrySet().stream()
+                    .anyMatch(topic -> topic.getValue().entrySet().stream()
+                            .anyMatch(queue -> queue.getValue()
+                                    .progress
+                                    .hasProgressFrom(stored.getOrDefault(
+                                            new GroupQueueKey(name, topic.getKey(), queue.getKey()), 0L))));
+        }
+    }
+
+    /** Returns the entry time at which the group was created; 0 if there is no such group. */
+    public synchronized long createdMillis(String group) {
+        return named(group).map(known -> known.stored.createdMillis()).orElse(0L);
+    }
+
+    public synchronized boolean exists(String group) {
+        return groups.containsKey(group);
+    }
+
+    /** Returns copies of a group's progress in a topic, by queue id. Queues without progress are omitted. */
+    public synchronized Map<Integer, QueueProgress> copyOf(String group, int topicId) {
+        Map<Integer, QueueProgress> copies = new TreeMap<>();
+        queuesOf(group, topicId).forEach((queueId, queue) -> copies.put(queueId, new QueueProgress(queue.progress)));
+        return copies;
+    }
+
+    public synchronized Optional<QueueProgress> copyOf(GroupQueueKey queue) {
+        return find(queue).map(applied -> new QueueProgress(applied.progress));
+    }
+
+    public synchronized OptionalLong pullOffset(GroupQueueKey queue) {
+        return find(queue).map(applied -> applied.progress.pullOffset()).orElse(OptionalLong.empty());
+    }
+
+    @Override
+    public synchronized List<String> groups() {
+        return List.copyOf(groups.keySet());
+    }
+
+    @Override
+    public Optional<GroupView> group(String name) {
+        // Query the offsets without the lock, because they may need a store read, which would block the applier.
+        Map<GroupQueueKey, Range> readable = new HashMap<>();
+        firstUnread(name).forEach((queue, unread) -> {
+            if (topicShown.test(queue.topicId())) {
+                readable.put(queue, readable(queue, unread));
+            }
+        });
+        return view(name, readable);
+    }
+
+    /** The range of retained offsets that the consumer group may not have read yet. */
+    private record Range(long first, long end) {}
+
+    private Range readable(GroupQueueKey queue, long firstUnread) {
+        long end = ends.maxOffset(queue.topicId(), queue.queueId());
+        return new Range(end > firstUnread ? ends.minOffset(queue.topicId(), queue.queueId()) : firstUnread, end);
+    }
+
+    private synchronized Map<GroupQueueKey, Long> firstUnread(String name) {
+        Map<GroupQueueKey, Long> unread = new HashMap<>();
+        topicsOf(name)
+                .forEach((topicId, byQueue) -> byQueue.forEach((queueId, queue) ->
+                        unread.put(new GroupQueueKey(name, topicId, queueId), queue.progress.firstUnread())));
+        return unread;
+    }
+
+    private synchronized Optional<GroupView> view(String name, Map<GroupQueueKey, Range> readable) {
+        Group group = groups.get(name);
+        if (group == null) {
+            return Optional.empty();
+        }
+        List<QueueView> queues = new ArrayList<>();
+        Map<String, Long> clients = new HashMap<>();
+        group.topics.forEach((topicId, byQueue) -> byQueue.forEach((queueId, queue) -> {
+            Range range = readable.get(new GroupQueueKey(name, topicId, queueId));
+            if (range != null) {
+                queue.progress.leases().values().forEach(lease -> clients.merge(lease.clientId(), 1L, Long::sum));
+                queues.add(queue.view(range));
+            }
+        }));
+        return Optional.of(new GroupView(name, group.stored.groupId(), group.stored.createdMillis(), queues, clients));
+    }
+
+    @Override
+    public synchronized List<FailingMessageView> failing(String name, int maxOfQueue) {
+        List<FailingMessageView> failing = new ArrayList<>();
+        topicsOf(name).values().stream()
+                .flatMap(queues -> queues.values().stream())
+                .filter(queue -> topicShown.test(queue.key.topicId()))
+                .forEach(queue -> queue.progress.leases().entrySet().stream()
+                        .filter(lease -> lease.getValue().attempt() > 1)
+                        .limit(maxOfQueue)
+                        .forEach(lease -> failing.add(new FailingMessageView(
+                                queue.key.topicId(),
+                                queue.key.queueId(),
+                                lease.getKey(),
+                                lease.getValue().attempt(),
+                                lease.getValue().visibleAtMillis()))));
+        return failing;
+    }
+
+    /**
+     * Returns the number of the group's messages in the topic that {@link #failing} or {@link #nacked} would report.
+     */
+    public synchronized long countFailing(String name, int topicId) {
+        return queuesOf(name, topicId).values().stream()
+                .flatMap(queue -> queue.progress.leases().values().stream())
+                .filter(lease -> lease.attempt() > 1 || !lease.failure().isEmpty())
+                .count();
+    }
+
+    /** A negatively acknowledged message that awaits redelivery, with the failure reason that its consumer gave. */
+    public record NackedMessage(int topicId, String failure) {}
+
+    /** Returns up to {@code max} negatively acknowledged messages of the group in the matching topics. */
+    public synchronized List<NackedMessage> nacked(String name, IntPredicate ofTopic, int max) {
+        List<NackedMessage> refused = new ArrayList<>();
+        topicsOf(name).entrySet().stream()
+                .filter(topic -> topicShown.test(topic.getKey()) && ofTopic.test(topic.getKey()))
+                .flatMap(topic -> topic.getValue().values().stream())
+                .forEach(queue -> queue.progress.leases().values().stream()
+                        .filter(lease -> !lease.failure().isEmpty())
+                        .limit(max - refused.size())
+                        .forEach(lease -> refused.add(new NackedMessage(queue.key.topicId(), lease.failure()))));
+        return refused;
+    }
+
+    @Override
+    public synchronized List<FirstUnreadOffset> unread(int topicId) {
+        List<FirstUnreadOffset> unread = new ArrayList<>();
+        groups.forEach((name, group) -> group.topics
+                .getOrDefault(topicId, Map.of())
+                .forEach((queueId, queue) ->
+                        unread.add(new FirstUnreadOffset(name, queueId, queue.progress.firstUnread()))));
+        return unread;
+    }
+
+    private void create(String name, long createdMillis) {
+        Group group =
+                new Group(new StoredGroup(name, ++lastGroupId, createdMillis, handlesFrom, ConsumerGroupSettings.NONE));
+        groups.put(name, group);
+        unwritten.add(group);
+        if (firstAtLevel11 == 0 && ackTimeoutsOn.getAsBoolean()) {
+            firstAtLevel11 = lastGroupId;
+            firstAtLevel11Unwritten = true;
+        }
+    }
+
+    private AppliedQueue queue(GroupQueueKey ref) {
+        Group group = groups.get(ref.group());
+        if (group == null) {
+            throw new IllegalStateException("change for a group that its command does not name: " + ref);
+        }
+        return group.topics
+                .computeIfAbsent(ref.topicId(), topic -> new TreeMap<>())
+                .computeIfAbsent(
+                        ref.queueId(),
+                        queue -> new AppliedQueue(
+                                new StoredQueue(group.stored.groupId(), ref.topicId(), queue), new QueueProgress()));
+    }
+
+    private static final class Group {
+
+        StoredGroup stored;
+        /** The number of progress changes since this process started. */
+        long changes;
+        /** Whether the group was created only by copying settings from another broker group. Not persisted. */
+        boolean onlyCopied;
+
+        final Map<Integer, Map<Integer, AppliedQueue>> topics = new TreeMap<>();
+
+        /** The retained filters, by topic id. */
+        final Map<Integer, List<RetainedFilter>> filters = new TreeMap<>();
+        /** The topics whose changed filters are not yet written to the store. */
+        final Set<Integer> refiltered = new TreeSet<>();
+
+        Group(StoredGroup stored) {
+            this.stored = stored;
+        }
+
+        void persistFilters(StateStore.Batch batch) {
+            for (int topicId : refiltered) {
+                List<RetainedFilter> kept = filters.getOrDefault(topicId, List.of());
+                ConsumerProgressStore.putFilters(batch, stored.groupId(), topicId, kept);
+                if (kept.isEmpty()) {
+                    filters.remove(topicId);
+                }
+            }
+            refiltered.clear();
+        }
+    }
+
+    /** The progress in one queue, together with which of its rows exist in the store and which must be rewritten. */
+    private static final class AppliedQueue {
+
+        /**
+         * The maximum number of chunks to delete individually. More are deleted as a range, which slows store reads
+         * until the next compaction.
+         */
+        private static final int DELETED_ONE_BY_ONE_MAX = 64;
+
+        private final StoredQueue key;
+        private final QueueProgress progress;
+        private final NavigableSet<Long> storedChunks = new TreeSet<>();
+        private final NavigableSet<Long> storedBlocks = new TreeSet<>();
+        private final Set<Long> dirtyChunks = new TreeSet<>();
+        private final Set<Long> dirtyBlocks = new TreeSet<>();
+
+        /**
+         * The number of messages that were deleted unread and that the group has skipped since this process started.
+         */
+        private long passedUnread;
+
+        AppliedQueue(StoredQueue key, QueueProgress progress) {
+            this.key = key;
+            this.progress = progress;
+            progress.leases().keySet().forEach(offset -> storedBlocks.add(blockOf(offset)));
+            progress.acked().chunkNumbers().forEach(storedChunks::add);
+        }
+
+        void apply(ProgressChange change, long nowMillis, QueueOffsetRanges ends) {
+            if (change instanceof ProgressChange.Advanced advanced) {
+                passedUnread += progress.unread(progress.firstUnread(), advanced.offset(), nowMillis);
+            } else if (change instanceof ProgressChange.PullCommitted committed
+                    && progress.pullOffset().isPresent()
+                    && progress.followsCommits()) {
+                long first = ends.minOffset(key.topicId(), key.queueId());
+                passedUnread += progress.unread(progress.firstUnread(), Math.min(first, committed.offset()), nowMillis);
+            }
+            if (change instanceof ProgressChange.OffsetReset) {
+                dirtyChunks.addAll(storedChunks);
+                dirtyBlocks.addAll(storedBlocks);
+            }
+            change.applyTo(progress);
+            if (change instanceof ProgressChange.Acked acked) {
+                long end = acked.first() + acked.count();
+                touch(acked.first(), end, AckedOffsets.CHUNK_OFFSETS, dirtyChunks);
+                // The range may cover millions of offsets, so mark only the lease blocks that exist in the store.
+                dirtyBlocks.addAll(storedBlocks.subSet(blockOf(acked.first()), true, blockOf(end), true));
+            } else if (change instanceof ProgressChange.Leased leased) {
+                touch(
+                        leased.first(),
+                        leased.first() + leased.count(),
+                        ConsumerProgressStore.LEASE_BLOCK_OFFSETS,
+                        dirtyBlocks);
+            }
+        }
+
+        QueueView view(Range readable) {
+            long base = progress.firstUnread();
+            long next = Math.max(base, readable.first);
+            return new QueueView(
+                    key.topicId(),
+                    key.queueId(),
+                    base,
+                    progress.acked().count(base, Long.MAX_VALUE),
+                    progress.leases().size(),
+                    Math.max(0, readable.end - next - progress.acked().count(next, Long.MAX_VALUE)),
+                    progress.pullOffset(),
+                    passedUnread + progress.unread(base, next, 0),
+                    readable.end);
+        }
+
+        private static void touch(long first, long end, int size, Set<Long> dirty) {
+            for (long number = first / size; number * size < end; number++) {
+                dirty.add(number);
+            }
+        }
+
+        void persist(StateStore.Batch batch) {
+            long base = progress.base();
+            ConsumerProgressStore.putHead(batch, key, progress);
+            long baseChunk = base / AckedOffsets.CHUNK_OFFSETS;
+            NavigableSet<Long> passed = storedChunks.headSet(baseChunk, false);
+            if (passed.size() > DELETED_ONE_BY_ONE_MAX) {
+                // One message stayed unacknowledged for a long time while millions of later ones were acknowledged.
+                ConsumerProgressStore.deleteChunksBelow(batch, key, baseChunk);
+                passed.clear();
+            }
+            // Include the chunk and block that contain the base, because the base can advance into the middle of them.
+            dirtyChunks.addAll(storedChunks.headSet(baseChunk, true));
+            dirtyBlocks.addAll(storedBlocks.headSet(base / ConsumerProgressStore.LEASE_BLOCK_OFFSETS, true));
+            for (long number : dirtyChunks) {
+                Optional<long[]> words = progress.acked().chunk(number);
+                if (words.isPresent()) {
+                    ConsumerProgressStore.putChunk(batch, key, number, words.get());
+                    storedChunks.add(number);
+                } else if (storedChunks.remove(number)) {
+                    ConsumerProgressStore.deleteChunk(batch, key, number);
+                }
+            }
+            for (long number : dirtyBlocks) {
+                long first = number * ConsumerProgressStore.LEASE_BLOCK_OFFSETS;
+                var leases = progress.leases(first, first + ConsumerProgressStore.LEASE_BLOCK_OFFSETS);
+                if (!leases.isEmpty()) {
+                    ConsumerProgressStore.putLeases(batch, key, number, leases);
+                    storedBlocks.add(number);
+                } else if (storedBlocks.remove(number)) {
+                    ConsumerProgressStore.deleteLeases(batch, key, number);
+                }
+            }
+            dirtyChunks.clear();
+            dirtyBlocks.clear();
+        }
+
+        private static long blockOf(long offset) {
+            return offset / ConsumerProgressStore.LEASE_BLOCK_OFFSETS;
+        }
+    }
+}

@@ -1,0 +1,94 @@
+package io.argosy.broker.state.group;
+
+import io.argosy.broker.state.command.ConsumerGroupSettings;
+import io.argosy.broker.state.command.RetainedFilter;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+
+/** Read-only views of the consumer groups as applied on this replica, for admin requests. Any thread may call them. */
+public interface ConsumerGroupViews {
+
+    /** Returns the sorted names of all consumer groups. */
+    List<String> groups();
+
+    Optional<GroupView> group(String name);
+
+    /** Returns the settings that the group overrides; empty settings if the group does not exist. */
+    ConsumerGroupSettings settings(String name);
+
+    /**
+     * A snapshot of one consumer group's progress.
+     *
+     * @param createdMillis the entry time of the group's first use
+     * @param queues the queues in which the group has progress, sorted by topic and queue id
+     * @param inFlightByClient the number of messages that each client holds; the empty id stands for messages that
+     *     await redelivery
+     */
+    record GroupView(
+            String name, int groupId, long createdMillis, List<QueueView> queues, Map<String, Long> inFlightByClient) {
+        public GroupView {
+            queues = List.copyOf(queues);
+            inFlightByClient = Map.copyOf(inFlightByClient);
+        }
+
+        public Set<String> clientIds() {
+            return inFlightByClient.keySet();
+        }
+    }
+
+    /**
+     * A snapshot of a consumer group's progress in one queue.
+     *
+     * @param base the lowest offset that is neither acknowledged nor skipped; it blocks progress if later offsets are
+     *     acknowledged
+     * @param ackedAbove the number of acknowledged offsets above the base
+     * @param inFlight the number of messages delivered at least once and not acknowledged
+     * @param lag the number of retained messages that the group has not acknowledged
+     * @param pullOffset the offset committed by a pull consumer
+     * @param deletedUnread the number of messages deleted before the group read them: those still ahead of its
+     *     position, plus those it has skipped since this process started
+     * @param end the offset of the queue's next message
+     */
+    record QueueView(
+            int topicId,
+            int queueId,
+            long base,
+            long ackedAbove,
+            long inFlight,
+            long lag,
+            OptionalLong pullOffset,
+            long deletedUnread,
+            long end) {}
+
+    /** Returns the filters that current or recent consumers of the group use for the topic, sorted by expression. */
+    List<RetainedFilter> keptFilters(String name, int topicId);
+
+    /**
+     * Returns unacknowledged messages that were delivered to the group more than once, at most {@code maxOfQueue} per
+     * queue.
+     */
+    List<FailingMessageView> failing(String name, int maxOfQueue);
+
+    /**
+     * An unacknowledged message that was delivered more than once.
+     *
+     * @param untilMillis when the current attempt expires, or the next one may begin
+     */
+    record FailingMessageView(int topicId, int queueId, long offset, int attempts, long untilMillis) {}
+
+    /**
+     * Returns the first unread offset of each consumer group in each queue of the topic. The message at that offset may
+     * be deleted, or may not exist yet.
+     */
+    List<FirstUnreadOffset> unread(int topicId);
+
+    /**
+     * The first unread offset of a consumer group in a queue.
+     *
+     * @param offset all lower offsets are acknowledged, or committed by a pull consumer
+     */
+    record FirstUnreadOffset(String group, int queueId, long offset) {}
+}

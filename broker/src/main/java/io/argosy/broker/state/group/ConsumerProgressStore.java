@@ -1,0 +1,444 @@
+package io.argosy.broker.state.group;
+
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.CodedOutputStream;
+import io.argosy.broker.state.command.ConsumerGroupSettings;
+import io.argosy.broker.state.command.RetainFilters;
+import io.argosy.broker.state.command.RetainedFilter;
+import io.argosy.broker.state.store.StateStore;
+import io.argosy.broker.state.store.StateStore.Family;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.OptionalLong;
+import java.util.function.BiConsumer;
+
+/**
+ * Reads and writes consumer groups and their progress in the state store. Integers are big endian, so keys sort
+ * numerically.
+ * <pre>
+ * family    key                                                    value
+ * groups    UTF-8 name                                             version (1), groupId (4), createdMillis (8); version 2:
+ *                                                                  then attributes: count (1), each id (1), length (2), value.
+ *                                                                  1: lowest valid receipt handle nonce (8);
+ *                                                                  others: {@link ConsumerGroupSettings}
+ * groups    0 (1) groupId (4)                                      likewise, for a soft-deleted group.
+ *                                                                  Attribute 9: restore deadline (8), UTF-8 name
+ * meta      "groups"                                               last groupId (4), lowest nonce for new groups (8); only once
+ *                                                                  a group was deleted
+ * meta      "groups-11"                                            id of the first group created at feature level 11 or above (4)
+ * progress  groupId (4) topicId (4) queueId (4) 0                  version (1), opened (1), base (8), pullOffset (8, -1 none);
+ *                                                                  version 2: then lowest valid receipt handle nonce (8)
+ * progress  groupId (4) topicId (4) queueId (4) 1 chunkNumber (8)  acked bitmap, 64 words: offsets above base only
+ * progress  groupId (4) topicId (4) queueId (4) 2 blockNumber (8)  leases of 256 offsets, see {@link #encodeLeases}
+ * progress  groupId (4) topicId (4) -1 (4) 3                       filters of the group in the topic, see {@link RetainFilters}
+ * </pre>
+ */
+final class ConsumerProgressStore {
+
+    static final int LEASE_BLOCK_OFFSETS = 256;
+
+    private static final byte VERSION = 1;
+    private static final byte VERSION_ATTRIBUTES = 2;
+    private static final byte VERSION_SOUGHT = 2;
+    private static final byte VERSION_FAILURES = 2;
+    private static final byte HANDLES_FROM = 1;
+    private static final byte DELETED = 9;
+    private static final byte[] COUNTERS_KEY = "groups".getBytes(StandardCharsets.US_ASCII);
+    private static final byte[] FIRST_AT_LEVEL_11_KEY = "groups-11".getBytes(StandardCharsets.US_ASCII);
+    private static final byte HEAD = 0;
+    private static final byte CHUNK = 1;
+    private static final byte LEASES = 2;
+    private static final byte FILTERS = 3;
+    private static final int NO_QUEUE = -1;
+    private static final int HEAD_KEY_BYTES = 13;
+    private static final long NO_PULL_OFFSET = -1;
+
+    private ConsumerProgressStore() {}
+
+    /**
+     * The stored row of a consumer group.
+     *
+     * @param handlesFrom the lowest valid receipt handle nonce; lower ones belong to earlier groups of the same name. 0
+     *     if there was no such group
+     * @param deletedUntilMillis the restore deadline if the group is soft-deleted; otherwise 0
+     */
+    record StoredGroup(
+            String name,
+            int groupId,
+            long createdMillis,
+            long handlesFrom,
+            ConsumerGroupSettings settings,
+            long deletedUntilMillis) {
+
+        /** Creates the row of a group that is not deleted. */
+        StoredGroup(String name, int groupId, long createdMillis, long handlesFrom, ConsumerGroupSettings settings) {
+            this(name, groupId, createdMillis, handlesFrom, settings, 0);
+        }
+
+        StoredGroup deletedUntil(long millis) {
+            return new StoredGroup(name, groupId, createdMillis, handlesFrom, settings, millis);
+        }
+    }
+
+    /** The counters that outlive deleted consumer groups, so that group ids and receipt handles are never reused. */
+    record GroupCounters(int lastGroupId, long handlesFrom) {
+        static final GroupCounters NONE = new GroupCounters(0, 0);
+    }
+
+    static GroupCounters loadCounters(StateStore store) {
+        return store.get(Family.META, COUNTERS_KEY)
+                .map(ByteBuffer::wrap)
+                .map(value -> new GroupCounters(value.getInt(), value.getLong()))
+                .orElse(GroupCounters.NONE);
+    }
+
+    static void putCounters(StateStore.Batch batch, GroupCounters memory) {
+        batch.put(
+                Family.META,
+                COUNTERS_KEY,
+                ByteBuffer.allocate(12)
+                        .putInt(memory.lastGroupId())
+                        .putLong(memory.handlesFrom())
+                        .array());
+    }
+
+    /** Returns the id of the first group created at feature level 11 or above; 0 if there is none. */
+    static int loadFirstAtLevel11(StateStore store) {
+        return store.get(Family.META, FIRST_AT_LEVEL_11_KEY)
+                .map(value -> ByteBuffer.wrap(value).getInt())
+                .orElse(0);
+    }
+
+    static void putFirstAtLevel11(StateStore.Batch batch, int groupId) {
+        batch.put(
+                Family.META,
+                FIRST_AT_LEVEL_11_KEY,
+                ByteBuffer.allocate(4).putInt(groupId).array());
+    }
+
+    static void deleteRow(StateStore.Batch batch, StoredGroup group) {
+        batch.delete(Family.GROUPS, rowKey(group));
+    }
+
+    static void deleteProgress(StateStore.Batch batch, int groupId) {
+        batch.deleteRange(Family.PROGRESS, groupKey(groupId), groupKey(groupId + 1));
+    }
+
+    private static byte[] rowKey(StoredGroup group) {
+        return group.deletedUntilMillis() == 0
+                ? group.name().getBytes(StandardCharsets.UTF_8)
+                : ByteBuffer.allocate(5).put((byte) 0).putInt(group.groupId()).array();
+    }
+
+    /** The key prefix of one consumer group's progress rows for one queue. */
+    record StoredQueue(int groupId, int topicId, int queueId) {}
+
+    static void putGroup(StateStore.Batch batch, StoredGroup group) {
+        boolean deleted = group.deletedUntilMillis() != 0;
+        byte[] name = group.name().getBytes(StandardCharsets.UTF_8);
+        int count = (group.handlesFrom() == 0 ? 0 : 1)
+                + (deleted ? 1 : 0)
+                + group.settings().count();
+        byte[] settings = group.settings().encode();
+        int attributesBytes =
+                1 + (group.handlesFrom() == 0 ? 0 : 11) + (deleted ? 11 + name.length : 0) + settings.length;
+        ByteBuffer value = ByteBuffer.allocate(13 + (count == 0 ? 0 : attributesBytes))
+                .put(count == 0 ? VERSION : VERSION_ATTRIBUTES)
+                .putInt(group.groupId())
+                .putLong(group.createdMillis());
+        if (count > 0) {
+            value.put((byte) count);
+        }
+        if (group.handlesFrom() > 0) {
+            value.put(HANDLES_FROM).putShort((short) 8).putLong(group.handlesFrom());
+        }
+        if (deleted) {
+            value.put(DELETED)
+                    .putShort((short) (8 + name.length))
+                    .putLong(group.deletedUntilMillis())
+                    .put(name);
+        }
+        value.put(settings);
+        batch.put(Family.GROUPS, rowKey(group), value.array());
+    }
+
+    static List<StoredGroup> loadGroups(StateStore store) {
+        List<StoredGroup> groups = new ArrayList<>();
+        byte[] end = new byte[256];
+        Arrays.fill(end, (byte) 0xff);
+        store.scan(Family.GROUPS, new byte[0], end, (key, value) -> {
+            ByteBuffer fields = ByteBuffer.wrap(value);
+            byte version = fields.get();
+            int groupId = fields.getInt();
+            long createdMillis = fields.getLong();
+            String name = new String(key, StandardCharsets.UTF_8);
+            if (version == VERSION_ATTRIBUTES) {
+                groups.add(withAttributes(name, groupId, createdMillis, fields));
+            } else {
+                requireVersion(version);
+                groups.add(new StoredGroup(name, groupId, createdMillis, 0, ConsumerGroupSettings.NONE));
+            }
+            return true;
+        });
+        return groups;
+    }
+
+    private static StoredGroup withAttributes(String key, int groupId, long createdMillis, ByteBuffer fields) {
+        String name = key;
+        long deletedUntilMillis = 0;
+        long handlesFrom = 0;
+        ConsumerGroupSettings settings = ConsumerGroupSettings.NONE;
+        for (int left = fields.get(); left > 0; left--) {
+            byte id = fields.get();
+            int length = fields.getShort();
+            if (id == HANDLES_FROM && length == 8) {
+                handlesFrom = fields.getLong();
+            } else if (id == DELETED && length >= 8) {
+                deletedUntilMillis = fields.getLong();
+                byte[] bytes = new byte[length - 8];
+                fields.get(bytes);
+                name = new String(bytes, StandardCharsets.UTF_8);
+            } else {
+                settings = settings.with(id, fields, length);
+            }
+        }
+        return new StoredGroup(name, groupId, createdMillis, handlesFrom, settings, deletedUntilMillis);
+    }
+
+    /**
+     * Loads a group's progress, calling {@code visitor} once per queue in key order and {@code filters} once per topic
+     * that has filters.
+     */
+    static void loadProgress(
+            StateStore store,
+            int groupId,
+            BiConsumer<StoredQueue, QueueProgress> visitor,
+            BiConsumer<Integer, List<RetainedFilter>> filters) {
+        Map<StoredQueue, QueueProgress> loaded = new LinkedHashMap<>();
+        store.scan(Family.PROGRESS, groupKey(groupId), groupKey(groupId + 1), (key, value) -> {
+            ByteBuffer fields = ByteBuffer.wrap(key);
+            StoredQueue queue = new StoredQueue(fields.getInt(), fields.getInt(), fields.getInt());
+            byte part = fields.get();
+            if (part == FILTERS) {
+                filters.accept(queue.topicId(), RetainFilters.decodeList(ByteBuffer.wrap(value)));
+                return true;
+            }
+            QueueProgress progress = loaded.computeIfAbsent(queue, absent -> new QueueProgress());
+            if (part == HEAD) {
+                restoreHead(progress, ByteBuffer.wrap(value));
+            } else if (part == CHUNK) {
+                long[] words = new long[value.length / Long.BYTES];
+                ByteBuffer.wrap(value).asLongBuffer().get(words);
+                progress.acked().restoreChunk(fields.getLong(), words);
+            } else if (part == LEASES) {
+                decodeLeases(value, progress);
+            } else {
+                throw new IllegalStateException("progress key with part " + part + " of " + queue);
+            }
+            return true;
+        });
+        loaded.forEach((queue, progress) -> {
+            progress.restored();
+            visitor.accept(queue, progress);
+        });
+    }
+
+    static void putHead(StateStore.Batch batch, StoredQueue queue, QueueProgress progress) {
+        boolean sought = progress.handlesFrom() > 0;
+        ByteBuffer value = ByteBuffer.allocate(sought ? 26 : 18)
+                .put(sought ? VERSION_SOUGHT : VERSION)
+                .put((byte) (progress.opened() ? 1 : 0))
+                .putLong(progress.base())
+                .putLong(progress.pullOffset().orElse(NO_PULL_OFFSET));
+        if (sought) {
+            value.putLong(progress.handlesFrom());
+        }
+        batch.put(Family.PROGRESS, key(queue, HEAD).array(), value.array());
+    }
+
+    static void putChunk(StateStore.Batch batch, StoredQueue queue, long number, long[] words) {
+        ByteBuffer value = ByteBuffer.allocate(words.length * Long.BYTES);
+        value.asLongBuffer().put(words);
+        batch.put(Family.PROGRESS, key(queue, CHUNK, number), value.array());
+    }
+
+    static void deleteChunk(StateStore.Batch batch, StoredQueue queue, long number) {
+        batch.delete(Family.PROGRESS, key(queue, CHUNK, number));
+    }
+
+    static void deleteChunksBelow(StateStore.Batch batch, StoredQueue queue, long number) {
+        batch.deleteRange(Family.PROGRESS, key(queue, CHUNK, 0), key(queue, CHUNK, number));
+    }
+
+    static void putLeases(StateStore.Batch batch, StoredQueue queue, long block, NavigableMap<Long, Lease> leases) {
+        batch.put(Family.PROGRESS, key(queue, LEASES, block), encodeLeases(leases));
+    }
+
+    static void deleteLeases(StateStore.Batch batch, StoredQueue queue, long block) {
+        batch.delete(Family.PROGRESS, key(queue, LEASES, block));
+    }
+
+    static void putFilters(StateStore.Batch batch, int groupId, int topicId, List<RetainedFilter> filters) {
+        byte[] key = key(new StoredQueue(groupId, topicId, NO_QUEUE), FILTERS).array();
+        if (filters.isEmpty()) {
+            batch.delete(Family.PROGRESS, key);
+        } else {
+            batch.put(Family.PROGRESS, key, RetainFilters.encode(filters));
+        }
+    }
+
+    static void deleteTopic(StateStore.Batch batch, int groupId, int topicId) {
+        byte[] from = ByteBuffer.allocate(8).putInt(groupId).putInt(topicId).array();
+        byte[] to = ByteBuffer.allocate(8).putInt(groupId).putInt(topicId + 1).array();
+        batch.deleteRange(Family.PROGRESS, from, to);
+    }
+
+    private static void restoreHead(QueueProgress progress, ByteBuffer value) {
+        byte version = value.get();
+        if (version != VERSION_SOUGHT) {
+            requireVersion(version);
+        }
+        boolean opened = value.get() != 0;
+        long base = value.getLong();
+        long pull = value.getLong();
+        progress.restore(
+                base,
+                opened,
+                pull == NO_PULL_OFFSET ? OptionalLong.empty() : OptionalLong.of(pull),
+                version == VERSION_SOUGHT ? value.getLong() : 0);
+    }
+
+    /**
+     * Encodes a block of leases: version (1), the number of client ids (varint), the ids, and then runs of equal
+     * leases. A run is first offset, count, attempt and visibleAtMillis as varints, nonce (8, little endian), client
+     * index (varint), attemptKey (8, little endian) and lease kind (1). Version 2 is written only if a lease has a
+     * failure reason: the reasons are listed among the ids, and each run ends with the index of its reason (varint).
+     */
+    private static byte[] encodeLeases(NavigableMap<Long, Lease> leases) {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream(64 + 8 * leases.size());
+        CodedOutputStream out = CodedOutputStream.newInstance(bytes);
+        try {
+            Map<String, Integer> texts = new LinkedHashMap<>();
+            boolean failures = false;
+            for (Lease lease : leases.values()) {
+                texts.putIfAbsent(lease.clientId(), texts.size());
+                failures |= !lease.failure().isEmpty();
+            }
+            if (failures) {
+                leases.values().forEach(lease -> texts.putIfAbsent(lease.failure(), texts.size()));
+            }
+            out.write(failures ? VERSION_FAILURES : VERSION);
+            out.writeUInt32NoTag(texts.size());
+            for (String text : texts.keySet()) {
+                out.writeStringNoTag(text);
+            }
+            long first = 0;
+            int count = 0;
+            Lease current = null;
+            for (Map.Entry<Long, Lease> entry : leases.entrySet()) {
+                if (current != null
+                        && entry.getKey() == first + count
+                        && entry.getValue().equals(current)) {
+                    count++;
+                    continue;
+                }
+                if (current != null) {
+                    writeRun(out, first, count, current, texts, failures);
+                }
+                first = entry.getKey();
+                count = 1;
+                current = entry.getValue();
+            }
+            if (current != null) {
+                writeRun(out, first, count, current, texts, failures);
+            }
+            out.flush();
+        } catch (IOException e) {
+            throw new UncheckedIOException("writing to memory", e);
+        }
+        return bytes.toByteArray();
+    }
+
+    private static void writeRun(
+            CodedOutputStream out, long first, int count, Lease lease, Map<String, Integer> texts, boolean failures)
+            throws IOException {
+        out.writeUInt64NoTag(first);
+        out.writeUInt32NoTag(count);
+        out.writeUInt32NoTag(lease.attempt());
+        out.writeUInt64NoTag(lease.visibleAtMillis());
+        out.writeFixed64NoTag(lease.nonce());
+        out.writeUInt32NoTag(texts.getOrDefault(lease.clientId(), 0));
+        out.writeFixed64NoTag(lease.attemptKey());
+        out.writeUInt32NoTag(lease.kind().code);
+        if (failures) {
+            out.writeUInt32NoTag(texts.getOrDefault(lease.failure(), 0));
+        }
+    }
+
+    private static void decodeLeases(byte[] value, QueueProgress progress) {
+        CodedInputStream in = CodedInputStream.newInstance(value);
+        try {
+            byte version = in.readRawByte();
+            if (version != VERSION_FAILURES) {
+                requireVersion(version);
+            }
+            int textCount = in.readUInt32();
+            List<String> texts = new ArrayList<>();
+            for (int i = 0; i < textCount; i++) {
+                texts.add(in.readString());
+            }
+            while (!in.isAtEnd()) {
+                long first = in.readUInt64();
+                int count = in.readUInt32();
+                Lease lease = new Lease(
+                        in.readUInt32(),
+                        in.readUInt64(),
+                        in.readFixed64(),
+                        texts.get(in.readUInt32()),
+                        in.readFixed64(),
+                        Lease.Kind.ofCode(in.readUInt32()),
+                        version == VERSION_FAILURES ? texts.get(in.readUInt32()) : "");
+                for (long offset = first; offset < first + count; offset++) {
+                    progress.restoreLease(offset, lease);
+                }
+            }
+        } catch (IOException e) {
+            throw new IllegalStateException("leases in the store are truncated", e);
+        }
+    }
+
+    private static void requireVersion(byte version) {
+        if (version != VERSION) {
+            throw new IllegalStateException(
+                    "the store has consumer progress of version " + version + "; the supported version is " + VERSION);
+        }
+    }
+
+    private static byte[] groupKey(int groupId) {
+        return ByteBuffer.allocate(4).putInt(groupId).array();
+    }
+
+    private static ByteBuffer key(StoredQueue queue, byte part) {
+        return ByteBuffer.allocate(HEAD_KEY_BYTES)
+                .putInt(queue.groupId())
+                .putInt(queue.topicId())
+                .putInt(queue.queueId())
+                .put(part);
+    }
+
+    private static byte[] key(StoredQueue queue, byte part, long number) {
+        return ByteBuffer.allocate(HEAD_KEY_BYTES + Long.BYTES)
+                .put(key(queue, part).flip())
+                .putLong(number)
+                .array();
+    }
+}

@@ -1,0 +1,59 @@
+package io.argosy.broker.state.group;
+
+import io.argosy.broker.state.command.Command;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+
+/**
+ * The command that deletes a consumer group and all of its progress. It has no effect if the group does not exist. A
+ * later group of the same name starts from scratch with a new id.
+ * <pre>
+ * field            offset  sizeBytes  meaning
+ * handlesFrom          10          8  lower receipt handle nonces belong to deleted groups
+ * until                18          8  version 2 only (feature level 9)
+ * name                          rest  UTF-8
+ * </pre>
+ *
+ * @param untilMillis the deadline for restoring the group; 0 deletes it permanently
+ */
+public record DeleteConsumerGroup(long timestampMillis, String name, long handlesFrom, long untilMillis)
+        implements Command {
+
+    private static final byte VERSION = 1;
+    private static final byte VERSION_SOFT = 2;
+
+    @Override
+    public Kind kind() {
+        return Kind.DELETE_GROUP;
+    }
+
+    @Override
+    public ByteBuffer encode() {
+        byte[] bytes = name.getBytes(StandardCharsets.UTF_8);
+        ByteBuffer payload = ByteBuffer.allocate(HEADER_BYTES + (untilMillis == 0 ? 8 : 16) + bytes.length);
+        Command.putHeader(payload, Kind.DELETE_GROUP, untilMillis == 0 ? VERSION : VERSION_SOFT, timestampMillis);
+        payload.putLong(handlesFrom);
+        if (untilMillis != 0) {
+            payload.putLong(untilMillis);
+        }
+        return payload.put(bytes).flip();
+    }
+
+    /** @throws IllegalArgumentException if the bytes are not a DELETE_GROUP command of a known version */
+    public static DeleteConsumerGroup decode(ByteBuffer payload) {
+        boolean soft = payload.remaining() >= HEADER_BYTES && Command.versionOf(payload) == VERSION_SOFT;
+        if (payload.remaining() <= HEADER_BYTES + (soft ? 16 : 8)
+                || Command.kindOf(payload) != Kind.DELETE_GROUP
+                || !(soft || Command.versionOf(payload) == VERSION)) {
+            throw new IllegalArgumentException("not a DELETE_GROUP command of a known version");
+        }
+        ByteBuffer rest = payload.duplicate().position(payload.position() + HEADER_BYTES);
+        long handlesFrom = rest.getLong();
+        long untilMillis = soft ? rest.getLong() : 0;
+        return new DeleteConsumerGroup(
+                Command.timestampMillisOf(payload),
+                StandardCharsets.UTF_8.decode(rest).toString(),
+                handlesFrom,
+                untilMillis);
+    }
+}

@@ -1,0 +1,146 @@
+package io.argosy.broker.state.message;
+
+import com.google.protobuf.CodedOutputStream;
+import io.argosy.wire.batch.CompactBatch;
+import io.argosy.wire.batch.CompactBatchCursor;
+import io.argosy.wire.batch.MessageIds;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+
+/**
+ * Converts the messages of a compact batch into individual serialized apache.rocketmq.v2.Message values, for consumers
+ * that do not support batches. The batch already holds the attributes in protobuf format, so they are copied unchanged.
+ * Not thread-safe.
+ */
+public final class CompactBatchExpander {
+
+    // Field numbers of Message and Resource.
+    private static final int TOPIC = 1;
+    private static final int SYSTEM_PROPERTIES = 3;
+    private static final int BODY = 4;
+    private static final int RESOURCE_NAME = 2;
+
+    // Field numbers of SystemProperties.
+    private static final int MESSAGE_ID = 3;
+    private static final int BODY_ENCODING = 5;
+    private static final int MESSAGE_TYPE = 6;
+    private static final int BORN_TIMESTAMP = 7;
+    private static final int BORN_HOST = 8;
+    private static final int DELIVERY_TIMESTAMP = 11;
+    private static final int QUEUE_ID = 13;
+    private static final int ENCODING_IDENTITY = 1;
+
+    /** An upper bound of the bytes that the topic, id, timestamps and protobuf field tags add to each message. */
+    private static final int MESSAGE_BYTES_MAX = 512;
+
+    /** The size of the protobuf tags and lengths of the topic, name, system properties, id and body fields. */
+    private static final int TAGS_BYTES = 10;
+
+    private static final int TIME_BYTES = 12;
+
+    private final CompactBatch batch;
+    private final ByteBuffer bytes;
+    private final ByteBuffer bodies;
+    private final CompactBatchCursor cursor;
+    private final byte[] topic;
+    private final boolean delayed;
+
+    /** The encoded system properties that all messages of the batch share. */
+    private final byte[] common;
+
+    /** @param bodies the uncompressed message bodies, from {@link CompactBatch#openBodies} */
+    public CompactBatchExpander(CompactBatch batch, ByteBuffer bodies, String topic) {
+        this.batch = batch;
+        this.bytes = batch.bytes();
+        this.bodies = bodies;
+        this.cursor = batch.cursor();
+        this.delayed = batch.isPending() && batch.dueMillis(0) != CompactBatch.HALF;
+        this.topic = topic.getBytes(StandardCharsets.UTF_8);
+        try {
+            this.common = common();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e); // unreachable: the array is large enough
+        }
+    }
+
+    /** Returns an upper bound of the total size of the batch's messages after expansion. */
+    public static long bytesMax(CompactBatch batch) {
+        long each = (long) MESSAGE_BYTES_MAX + batch.bornHost().getBytes(StandardCharsets.UTF_8).length;
+        return batch.metaBytes() + batch.bodiesBytes() + each * batch.count();
+    }
+
+    /** Estimates the total size of the expanded messages in constant time, to within a few bytes per message. */
+    public long sizeBytes() {
+        long each = (long) TAGS_BYTES + topic.length + MessageIds.LENGTH + common.length + (delayed ? TIME_BYTES : 0);
+        return batch.metaBytes() + batch.bodiesBytes() + each * batch.count();
+    }
+
+    private byte[] common() throws IOException {
+        byte[] host = batch.bornHost().getBytes(StandardCharsets.UTF_8);
+        byte[] written = new byte[64 + host.length];
+        CodedOutputStream out = CodedOutputStream.newInstance(written);
+        out.writeEnum(BODY_ENCODING, ENCODING_IDENTITY);
+        out.writeEnum(MESSAGE_TYPE, type());
+        ProtoFields.writeTime(out, BORN_TIMESTAMP, batch.bornMillis());
+        out.writeByteArray(BORN_HOST, host);
+        out.writeInt32(QUEUE_ID, batch.queueId());
+        return Arrays.copyOf(written, out.getTotalBytesWritten());
+    }
+
+    private int type() {
+        if (batch.isPending()) {
+            return delayed ? MessageScanner.TYPE_DELAY : MessageScanner.TYPE_TRANSACTION;
+        }
+        return batch.hasGroups() ? MessageScanner.TYPE_FIFO : MessageScanner.TYPE_NORMAL;
+    }
+
+    /** Expands one message. Ordinals must not decrease between calls. */
+    public ByteBuffer message(int ordinal) {
+        cursor.moveTo(ordinal);
+        return message(cursor);
+    }
+
+    /**
+     * Expands the message at the cursor. This method changes no state, so threads with their own cursors may call it
+     * concurrently.
+     */
+    public ByteBuffer message(CompactBatchCursor cursor) {
+        int ordinal = cursor.ordinal();
+        int topicBytes = CodedOutputStream.computeByteArraySize(RESOURCE_NAME, topic);
+        int systemBytes = cursor.systemLength()
+                + CodedOutputStream.computeTagSize(MESSAGE_ID)
+                + 1
+                + MessageIds.LENGTH
+                + common.length
+                + (delayed ? ProtoFields.size(DELIVERY_TIMESTAMP, ProtoFields.timeBytes(batch.dueMillis(ordinal))) : 0);
+        int size = ProtoFields.size(TOPIC, topicBytes)
+                + cursor.propertiesLength()
+                + ProtoFields.size(SYSTEM_PROPERTIES, systemBytes)
+                + ProtoFields.size(BODY, cursor.bodyLength());
+        byte[] message = new byte[size];
+        CodedOutputStream out = CodedOutputStream.newInstance(message);
+        try {
+            ProtoFields.begin(out, TOPIC, topicBytes);
+            out.writeByteArray(RESOURCE_NAME, topic);
+            ProtoFields.copy(bytes, cursor.propertiesPosition(), cursor.propertiesLength(), out);
+            ProtoFields.begin(out, SYSTEM_PROPERTIES, systemBytes);
+            ProtoFields.copy(bytes, cursor.systemPosition(), cursor.systemLength(), out);
+            byte[] id = new byte[MessageIds.LENGTH];
+            batch.writeMessageId(ordinal, id, 0);
+            out.writeByteArray(MESSAGE_ID, id);
+            out.writeRawBytes(common);
+            if (delayed) {
+                ProtoFields.writeTime(out, DELIVERY_TIMESTAMP, batch.dueMillis(ordinal));
+            }
+            ProtoFields.begin(out, BODY, cursor.bodyLength());
+            ProtoFields.copy(bodies, cursor.bodyPosition(), cursor.bodyLength(), out);
+            out.checkNoSpaceLeft();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e); // unreachable: the array has the exact size
+        }
+        return ByteBuffer.wrap(message);
+    }
+}

@@ -1,0 +1,30 @@
+package io.argosy.broker.state.message;
+
+import java.time.Duration;
+import java.util.Optional;
+
+/**
+ * The broker-assigned fields that are added to a message on delivery.
+ *
+ * @param topic the topic name that the consumer uses, which may be in another namespace than the producer's; empty
+ *     keeps the producer's name
+ * @param storeTimestampMillis the entry time of the log entry that holds the message
+ * @param receiptHandle absent when the message is pulled by offset
+ * @param deliveryAttempt the attempt number, starting at 1
+ * @param invisibleDuration absent when the message is pulled by offset
+ */
+public record DeliveryMetadata(
+        String topic,
+        int queueId,
+        long queueOffset,
+        long storeTimestampMillis,
+        Optional<String> receiptHandle,
+        int deliveryAttempt,
+        Optional<Duration> invisibleDuration) {
+
+    /** Returns the delivery fields of a message that is pulled by offset. */
+    public static DeliveryMetadata pulled(String topic, int queueId, long queueOffset, long storeTimestampMillis) {
+        return new DeliveryMetadata(
+                topic, queueId, queueOffset, storeTimestampMillis, Optional.empty(), 1, Optional.empty());
+    }
+}

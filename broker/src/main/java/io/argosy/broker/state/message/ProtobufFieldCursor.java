@@ -1,0 +1,71 @@
+package io.argosy.broker.state.message;
+
+import java.nio.ByteBuffer;
+
+/** A cursor over the fields of a protobuf message that is known to be well-formed. */
+final class ProtobufFieldCursor {
+
+    /** The protobuf wire types. */
+    static final int VARINT = 0;
+
+    static final int FIXED64 = 1;
+    static final int LENGTH = 2;
+    static final int FIXED32 = 5;
+
+    private final ByteBuffer in;
+    private int next;
+    private final int end;
+    int field;
+    int valuePosition;
+    int valueEnd;
+    /** The value of the current field, if it is a varint. */
+    long number;
+
+    ProtobufFieldCursor(ByteBuffer in, int position, int end) {
+        this.in = in;
+        this.next = position;
+        this.end = end;
+    }
+
+    boolean next() {
+        if (next >= end) {
+            return false;
+        }
+        int tag = (int) readVarint();
+        field = tag >>> 3;
+        switch (tag & 7) {
+            case VARINT -> {
+                valuePosition = next;
+                number = readVarint();
+                valueEnd = next;
+            }
+            case FIXED64 -> fixed(8);
+            case LENGTH -> {
+                int length = (int) readVarint();
+                fixed(length);
+            }
+            case FIXED32 -> fixed(4);
+            default -> throw new IllegalStateException("wire type " + (tag & 7) + " in a scanned message");
+        }
+        return true;
+    }
+
+    private void fixed(int length) {
+        valuePosition = next;
+        next += length;
+        valueEnd = next;
+    }
+
+    private long readVarint() {
+        long value = 0;
+        int shift = 0;
+        while (true) {
+            byte b = in.get(next++);
+            value |= (long) (b & 0x7f) << shift;
+            if (b >= 0) {
+                return value;
+            }
+            shift += 7;
+        }
+    }
+}

@@ -1,0 +1,102 @@
+package io.argosy.broker.state.message;
+
+import io.argosy.broker.state.message.MessageScanner.RangeVisitor;
+import io.argosy.wire.batch.BytesHash;
+import java.nio.ByteBuffer;
+
+/**
+ * Reads individual system properties from a serialized message that {@link MessageScanner} has already validated. Reads
+ * are cheap because nothing is validated again.
+ */
+public final class SystemPropertyReader {
+
+    /** The result for a message that lacks the field. */
+    public static final int ABSENT = MessageScanner.ABSENT;
+
+    /** Field numbers in apache.rocketmq.v2.SystemProperties. */
+    private static final int KEYS = 2;
+
+    public static final int MESSAGE_ID = 3;
+
+    private static final int SYSTEM_PROPERTIES = 3;
+    private static final int DELIVERY_TIMESTAMP = 11;
+    private static final int MESSAGE_GROUP = 17;
+
+    private SystemPropertyReader() {}
+
+    /** Returns a cursor over the message's system properties, which is empty if there are none. */
+    private static ProtobufFieldCursor system(ByteBuffer message, int position, int length) {
+        ProtobufFieldCursor walk = new ProtobufFieldCursor(message, position, position + length);
+        while (walk.next()) {
+            if (walk.field == SYSTEM_PROPERTIES) {
+                return new ProtobufFieldCursor(message, walk.valuePosition, walk.valueEnd);
+            }
+        }
+        return new ProtobufFieldCursor(message, position, position);
+    }
+
+    /** Returns the position and length of message_id, packed as {@code position << 32 | length}, or {@link #ABSENT}. */
+    public static long messageIdOf(ByteBuffer message, int position, int length) {
+        ProtobufFieldCursor system = system(message, position, length);
+        long found = ABSENT;
+        while (system.next()) {
+            if (system.field == MESSAGE_ID) {
+                found = (long) system.valuePosition << 32 | (system.valueEnd - system.valuePosition);
+            }
+        }
+        return found;
+    }
+
+    /** Visits each message key in the system properties in order, until the visitor returns false. */
+    public static void texts(ByteBuffer message, int position, int length, RangeVisitor visitor) {
+        texts(system(message, position, length), message, visitor);
+    }
+
+    /** Visits keys as {@link #texts} does, but in bare system properties, as a compact batch stores them. */
+    public static void textsOf(ByteBuffer system, int position, int length, RangeVisitor visitor) {
+        texts(new ProtobufFieldCursor(system, position, position + length), system, visitor);
+    }
+
+    private static void texts(ProtobufFieldCursor system, ByteBuffer bytes, RangeVisitor visitor) {
+        while (system.next()) {
+            if (system.field == KEYS
+                    && !visitor.visit(bytes, system.valuePosition, system.valueEnd - system.valuePosition)) {
+                return;
+            }
+        }
+    }
+
+    /** Returns the {@link BytesHash#ofTag} of the message group, or 0 if there is none. */
+    public static int groupHashOf(ByteBuffer message, int position, int length) {
+        ProtobufFieldCursor system = system(message, position, length);
+        int hash = 0;
+        while (system.next()) {
+            if (system.field == MESSAGE_GROUP) {
+                hash = BytesHash.ofTag(message, system.valuePosition, system.valueEnd - system.valuePosition);
+            }
+        }
+        return hash;
+    }
+
+    /** Returns the delivery time in epoch milliseconds, or 0 if there is none. An out-of-range time is clamped. */
+    public static long deliveryMillisOf(ByteBuffer message, int position, int length) {
+        ProtobufFieldCursor system = system(message, position, length);
+        while (system.next()) {
+            if (system.field == DELIVERY_TIMESTAMP) {
+                return millis(new ProtobufFieldCursor(message, system.valuePosition, system.valueEnd));
+            }
+        }
+        return 0;
+    }
+
+    private static long millis(ProtobufFieldCursor timestamp) {
+        long seconds = 0;
+        long nanos = 0;
+        while (timestamp.next()) {
+            seconds = timestamp.field == 1 ? timestamp.number : seconds;
+            nanos = timestamp.field == 2 ? timestamp.number : nanos;
+        }
+        // Clamp times before 1970 to 1, which is in the past and so means immediate delivery.
+        return Math.max(1, Math.min(seconds, Long.MAX_VALUE / 2000) * 1000 + nanos / 1_000_000);
+    }
+}

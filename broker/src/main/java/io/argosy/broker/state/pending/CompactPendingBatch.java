@@ -1,0 +1,100 @@
+package io.argosy.broker.state.pending;
+
+import io.argosy.broker.state.command.EnqueueCondition;
+import io.argosy.broker.state.command.StorePendingCompact;
+import io.argosy.broker.state.message.CompactBatchExpander;
+import io.argosy.broker.state.message.MessageScanner;
+import io.argosy.wire.batch.CompactBatch;
+import io.argosy.wire.batch.CompactBatchCursor;
+import java.nio.ByteBuffer;
+import java.util.Optional;
+
+/** The pending messages of a HOLD_COMPACT entry. Each message is expanded from the compact batch on demand. */
+final class CompactPendingBatch implements PendingMessageBatch {
+
+    /** The number of messages between saved cursors. Transactions end in any order, but a cursor only moves forward. */
+    private static final int STRIDE = 32;
+
+    private final StorePendingCompact hold;
+    private final CompactBatch batch;
+    private final CompactBatchExpander messages;
+
+    /** The saved cursors, one per {@link #STRIDE} messages. Callers advance only copies of them. */
+    private final CompactBatchCursor[] cursors;
+
+    CompactPendingBatch(StorePendingCompact hold) {
+        this.hold = hold;
+        batch = hold.batch();
+        messages = new CompactBatchExpander(batch, batch.openBodies().orElseThrow(), hold.topic());
+        cursors = new CompactBatchCursor[(batch.count() + STRIDE - 1) / STRIDE];
+        CompactBatchCursor cursor = batch.cursor();
+        for (int i = 0; i < cursors.length; i++) {
+            cursor.moveTo(i * STRIDE);
+            cursors[i] = cursor.copy();
+        }
+    }
+
+    private CompactBatchCursor at(int ordinal) {
+        CompactBatchCursor cursor = cursors[ordinal / STRIDE].copy();
+        cursor.moveTo(ordinal);
+        return cursor;
+    }
+
+    @Override
+    public int topicId() {
+        return batch.topicId();
+    }
+
+    @Override
+    public int queueId() {
+        return batch.queueId();
+    }
+
+    @Override
+    public String user() {
+        return hold.user();
+    }
+
+    @Override
+    public int count() {
+        return batch.count();
+    }
+
+    @Override
+    public int sizeBytes() {
+        return batch.sizeBytes();
+    }
+
+    @Override
+    public int expandedBytes() {
+        return (int) Math.min(Integer.MAX_VALUE, messages.sizeBytes());
+    }
+
+    @Override
+    public EnqueueCondition until(int ordinal) {
+        return hold.until(ordinal);
+    }
+
+    @Override
+    public int tagHash(int ordinal) {
+        if (!batch.hasAttributes()) {
+            return 0;
+        }
+        CompactBatchCursor cursor = at(ordinal);
+        MessageScanner scan = new MessageScanner();
+        if (!scan.scanAttributes(batch.bytes(), 0, 0, cursor.systemPosition(), cursor.systemLength())) {
+            throw new IllegalStateException("stored attributes are corrupt: " + scan.problem());
+        }
+        return scan.tagHash();
+    }
+
+    @Override
+    public ByteBuffer message(int ordinal) {
+        return messages.message(at(ordinal));
+    }
+
+    @Override
+    public Optional<StorePendingCompact> compactCommand() {
+        return Optional.of(hold);
+    }
+}

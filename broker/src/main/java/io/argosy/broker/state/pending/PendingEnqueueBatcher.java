@@ -1,0 +1,67 @@
+package io.argosy.broker.state.pending;
+
+import io.argosy.broker.state.command.ConditionalEnqueue;
+import io.argosy.broker.state.command.PublishBatch;
+import io.argosy.broker.state.command.PublishBatch.ClientHash;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BiConsumer;
+
+/**
+ * Batches pending messages that are ready to be enqueued into as few {@link ConditionalEnqueue} commands as possible. Each command
+ * targets one queue.
+ */
+public final class PendingEnqueueBatcher {
+
+    private static final int ENTRY_BYTES = 256 << 10;
+    private static final int ENTRY_MESSAGES = 1000;
+
+    private record Queue(int topicId, int queueId) {}
+
+    private static final class Group {
+        private final List<PendingMessage> messages = new ArrayList<>();
+        private int bytes;
+    }
+
+    private final long nowMillis;
+    private final BiConsumer<ConditionalEnqueue, List<PendingMessage>> sink;
+    private final Map<Queue, Group> groups = new LinkedHashMap<>();
+
+    /** @param sink receives each finished command together with its messages */
+    public PendingEnqueueBatcher(long nowMillis, BiConsumer<ConditionalEnqueue, List<PendingMessage>> sink) {
+        this.nowMillis = nowMillis;
+        this.sink = sink;
+    }
+
+    public void add(PendingMessage message) {
+        Queue queue = new Queue(message.topicId(), message.queueId());
+        Group group = groups.computeIfAbsent(queue, first -> new Group());
+        group.messages.add(message);
+        group.bytes += message.bytes().remaining();
+        if (group.messages.size() == ENTRY_MESSAGES || group.bytes >= ENTRY_BYTES) {
+            groups.remove(queue);
+            emit(queue, group);
+        }
+    }
+
+    /** Emits commands for all partially filled batches. */
+    public void flush() {
+        groups.forEach(this::emit);
+        groups.clear();
+    }
+
+    private void emit(Queue queue, Group group) {
+        PublishBatch.Builder batch = new PublishBatch.Builder(
+                queue.topicId, queue.queueId, nowMillis, ClientHash.NONE, group.messages.size(), group.bytes);
+        for (PendingMessage message : group.messages) {
+            batch.add(
+                    message.bytes(), message.bytes().position(), message.bytes().remaining(), message.tagHash());
+        }
+        List<Long> tickets = group.messages.stream().map(PendingMessage::ticket).toList();
+        sink.accept(
+                new ConditionalEnqueue(nowMillis, new ConditionalEnqueue.PendingDue(tickets), batch.build()),
+                group.messages);
+    }
+}

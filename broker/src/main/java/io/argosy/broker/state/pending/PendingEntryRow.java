@@ -1,0 +1,241 @@
+package io.argosy.broker.state.pending;
+
+import io.argosy.broker.state.command.EnqueueCondition;
+import io.argosy.broker.state.pending.PendingMessage.State;
+import io.argosy.broker.state.pending.PendingMessageTable.DueTicket;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.Iterator;
+import java.util.List;
+import java.util.LongSummaryStatistics;
+import java.util.Optional;
+import java.util.stream.IntStream;
+
+/**
+ * The stored row for a log entry with pending messages: which messages are still pending, and the outcomes of the
+ * others. An instance is a view of the stored bytes, whose layout the package documentation specifies. Only the applier
+ * modifies a row, and only a {@link #copy} that readers cannot see yet.
+ */
+final class PendingEntryRow {
+
+    /**
+     * Delayed messages share a row only if their delivery times differ by less than this. Otherwise the leader would
+     * reread a large log entry for each message.
+     */
+    static final int SPREAD_MILLIS = 1000;
+
+    private static final byte VERSION = 1;
+
+    private static final int HALVES = 1;
+    private static final int TOPIC = 2;
+    private static final int QUEUE = 6;
+    private static final int TIME = 10;
+    private static final int REMEMBERED = 18;
+    private static final int SIZE = 26;
+    private static final int COUNT = 30;
+    private static final int WAITING = 32;
+    private static final int USER_LENGTH = 34;
+    private static final int STATUSES = 36;
+
+    // The status of each message in the row. The codes are persisted.
+    private static final byte WAITS = 0;
+    private static final byte WITHDRAWN = 1;
+    private static final byte COMMITTED = 2;
+    /** The message was enqueued at its delivery time, or moved to its own row. */
+    private static final byte LEFT = 3;
+
+    private final long logIndex;
+    private final ByteBuffer row;
+    private final String user;
+
+    private PendingEntryRow(long logIndex, byte[] value) {
+        this.logIndex = logIndex;
+        this.row = ByteBuffer.wrap(value);
+        int userLength = row.getShort(USER_LENGTH) & 0xffff;
+        this.user = new String(value, value.length - userLength, userLength, StandardCharsets.UTF_8);
+    }
+
+    /**
+     * Creates a row with all messages pending. Returns empty unless all are half messages, or all are due within
+     * {@link #SPREAD_MILLIS} of each other.
+     */
+    static Optional<PendingEntryRow> of(long logIndex, PendingMessageBatch batch, long entryTimeMillis) {
+        int count = batch.count();
+        LongSummaryStatistics times = new LongSummaryStatistics();
+        for (int i = 0; i < count; i++) {
+            if (batch.until(i) instanceof EnqueueCondition.Time time) {
+                times.accept(time.millis());
+            }
+        }
+        boolean halves = times.getCount() == 0;
+        boolean together =
+                times.getCount() == count && times.getMin() > 0 && times.getMax() - times.getMin() < SPREAD_MILLIS;
+        if (!halves && !together) {
+            return Optional.empty();
+        }
+        byte[] user = (halves ? batch.user() : "").getBytes(StandardCharsets.UTF_8);
+        ByteBuffer row = ByteBuffer.allocate(STATUSES + (halves ? count : 3 * count) + user.length)
+                .put(VERSION)
+                .put((byte) (halves ? 1 : 0))
+                .putInt(batch.topicId())
+                .putInt(batch.queueId())
+                .putLong(halves ? entryTimeMillis : times.getMin())
+                .putLong(0)
+                .putInt(batch.expandedBytes())
+                .putShort((short) count)
+                .putShort((short) count)
+                .putShort((short) user.length)
+                .position(STATUSES + count);
+        for (int i = 0; !halves && i < count; i++) {
+            row.putShort((short) (batch.until(i).code() - times.getMin()));
+        }
+        return Optional.of(new PendingEntryRow(logIndex, row.put(user).array()));
+    }
+
+    static PendingEntryRow decode(long logIndex, byte[] value) {
+        if (value.length < STATUSES || value[0] != VERSION) {
+            throw new IllegalStateException(
+                    "the waiting messages of entry " + logIndex + " are stored in an unknown layout");
+        }
+        return new PendingEntryRow(logIndex, value);
+    }
+
+    /** Returns the backing array, which the caller must not modify. */
+    byte[] encode() {
+        return row.array();
+    }
+
+    PendingEntryRow copy() {
+        return new PendingEntryRow(logIndex, row.array().clone());
+    }
+
+    long logIndex() {
+        return logIndex;
+    }
+
+    int count() {
+        return row.getShort(COUNT) & 0xffff;
+    }
+
+    /** Returns how many messages are still pending in the log entry. */
+    int pendingCount() {
+        return row.getShort(WAITING) & 0xffff;
+    }
+
+    /**
+     * Estimates the size of the pending messages as their share of the entry, because the row has no per-message sizes.
+     */
+    long pendingBytes() {
+        return (long) row.getInt(SIZE) * pendingCount() / count();
+    }
+
+    boolean hasOpenTransactions() {
+        return isOfHalves() && pendingCount() > 0;
+    }
+
+    /** Returns whether the row can be deleted: no message is pending, and all outcome records have expired. */
+    boolean isExpired(long nowMillis) {
+        return pendingCount() == 0 && nowMillis >= row.getLong(REMEMBERED);
+    }
+
+    /** Returns a message without its bytes; empty if this row does not track it. */
+    Optional<PendingMessage> find(int ordinal) {
+        if (ordinal >= count() || status(ordinal) == LEFT) {
+            return Optional.empty();
+        }
+        State state = switch (status(ordinal)) {
+            case WITHDRAWN -> State.WITHDRAWN;
+            case COMMITTED -> State.COMMITTED;
+            default -> isOfHalves() ? State.HALF : State.WAITS;
+        };
+        return Optional.of(new PendingMessage(
+                PendingMessage.ticket(logIndex, ordinal),
+                row.getLong(TIME) + laterMillis(ordinal),
+                row.getInt(TOPIC),
+                row.getInt(QUEUE),
+                0,
+                state,
+                user,
+                PendingMessage.NO_BYTES));
+    }
+
+    /**
+     * Records that a pending message was committed or canceled, and keeps the row until that outcome record expires.
+     */
+    void end(PendingMessage ended) {
+        setStatus(ended.ordinal(), ended.state() == State.COMMITTED ? COMMITTED : WITHDRAWN);
+        row.putLong(REMEMBERED, Math.max(row.getLong(REMEMBERED), ended.expiryMillis()));
+    }
+
+    /** Stops tracking a pending message, because it was enqueued or moved to its own row. */
+    void untrack(int ordinal) {
+        setStatus(ordinal, LEFT);
+    }
+
+    private void setStatus(int ordinal, byte fate) {
+        row.put(STATUSES + ordinal, fate).putShort(WAITING, (short) (pendingCount() - 1));
+    }
+
+    /** Returns the earliest time that {@link #dues} yields. */
+    long nextMillis() {
+        if (pendingCount() == 0) {
+            return row.getLong(REMEMBERED);
+        }
+        int earliest = isOfHalves() ? 0 : SPREAD_MILLIS;
+        for (int i = 0; i < count() && earliest > 0; i++) {
+            earliest = status(i) == WAITS ? Math.min(earliest, laterMillis(i)) : earliest;
+        }
+        return row.getLong(TIME) + earliest;
+    }
+
+    /**
+     * Returns the due times of the pending messages in ascending order. If none is pending, returns the row's expiry
+     * time with the ticket of one completed message.
+     */
+    Iterator<DueTicket> dues() {
+        if (pendingCount() == 0) {
+            int ended = IntStream.range(0, count())
+                    .filter(ordinal -> status(ordinal) != LEFT)
+                    .findFirst()
+                    .orElseThrow();
+            return List.of(new DueTicket(nextMillis(), PendingMessage.ticket(logIndex, ended)))
+                    .iterator();
+        }
+        // A scan may iterate over many entries at once, so pack each message into an int and create objects lazily.
+        int[] order = new int[pendingCount()];
+        for (int i = 0, found = 0; found < order.length; i++) {
+            if (status(i) == WAITS) {
+                order[found++] = laterMillis(i) << 16 | i;
+            }
+        }
+        Arrays.sort(order);
+        return new Iterator<>() {
+            private int next;
+
+            @Override
+            public boolean hasNext() {
+                return next < order.length;
+            }
+
+            @Override
+            public DueTicket next() {
+                int both = order[next++];
+                return new DueTicket(row.getLong(TIME) + (both >>> 16), PendingMessage.ticket(logIndex, both & 0xffff));
+            }
+        };
+    }
+
+    private boolean isOfHalves() {
+        return row.get(HALVES) == 1;
+    }
+
+    private byte status(int ordinal) {
+        return row.get(STATUSES + ordinal);
+    }
+
+    /** Returns a message's delivery time relative to the row's base time. */
+    private int laterMillis(int ordinal) {
+        return isOfHalves() ? 0 : row.getShort(STATUSES + count() + 2 * ordinal);
+    }
+}

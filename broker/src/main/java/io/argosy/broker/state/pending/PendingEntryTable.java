@@ -1,0 +1,194 @@
+package io.argosy.broker.state.pending;
+
+import io.argosy.broker.state.store.LogIndexLruCache;
+import io.argosy.broker.state.store.StateStore;
+import io.argosy.broker.state.store.StateStore.Family;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.LongConsumer;
+import java.util.function.Predicate;
+
+/**
+ * Stores one row for each log entry that holds pending messages. A row is written once per apply batch, however often
+ * it changes.
+ */
+final class PendingEntryTable {
+
+    private static final long RECENT_BYTES_MAX = 4 << 20;
+
+    /** The estimated heap overhead of each cached row. */
+    private static final int ROW_OVERHEAD_BYTES = 200;
+
+    /** The leader is notified only of outcome records that expire within this time. It finds later ones by itself. */
+    private static final long SOON_MILLIS = 60_000;
+
+    /**
+     * The state of a row before and after the current apply batch.
+     *
+     * @param after empty if the row is deleted
+     */
+    private record Change(Optional<PendingEntryRow> before, Optional<PendingEntryRow> after) {
+
+        /** Returns the row to store; empty if it has neither pending messages nor outcome records. */
+        Optional<PendingEntryRow> stored() {
+            return after.filter(row -> !row.isExpired(0));
+        }
+    }
+
+    private final StateStore store;
+
+    /** A cache that always matches the store: only the applier fills it, and it evicts a row before writing it. */
+    private final LogIndexLruCache<PendingEntryRow> recent =
+            new LogIndexLruCache<>(RECENT_BYTES_MAX, row -> row.encode().length + ROW_OVERHEAD_BYTES);
+
+    /** The changes of the current apply batch, by log index. */
+    private final Map<Long, Change> changes = new HashMap<>();
+
+    PendingEntryTable(StateStore store) {
+        this.store = store;
+    }
+
+    // ---- any thread ----
+
+    Optional<PendingEntryRow> find(long logIndex) {
+        return recent.get(logIndex)
+                .or(() -> store.get(Family.META, PendingMessageKeys.ofEntry(logIndex))
+                        .map(value -> PendingEntryRow.decode(logIndex, value)));
+    }
+
+    /** Visits the rows with log indexes in [fromIndex, toIndex) in ascending order, until the visitor returns false. */
+    void scan(long fromIndex, long toIndex, Predicate<PendingEntryRow> visitor) {
+        store.scan(
+                Family.META,
+                PendingMessageKeys.ofEntry(fromIndex),
+                PendingMessageKeys.ofEntry(toIndex),
+                (key, value) -> visitor.test(PendingEntryRow.decode(PendingMessageKeys.numberOf(key), value)));
+    }
+
+    /** Visits all rows from newest to oldest, until the visitor returns false. */
+    void scanBackwards(Predicate<PendingEntryRow> visitor) {
+        store.scanBackwards(
+                Family.META,
+                PendingMessageKeys.ofEntry(0),
+                PendingMessageKeys.ofEntry(Long.MAX_VALUE),
+                (key, value) -> visitor.test(PendingEntryRow.decode(PendingMessageKeys.numberOf(key), value)));
+    }
+
+    // ---- applier thread ----
+
+    /** Returns an entry's row, including the changes of the current apply batch. */
+    Optional<PendingEntryRow> current(long logIndex) {
+        Change change = changes.get(logIndex);
+        return change == null ? find(logIndex) : change.after;
+    }
+
+    void add(PendingEntryRow row) {
+        changes.put(row.logIndex(), new Change(Optional.empty(), Optional.of(row)));
+    }
+
+    /** Returns a mutable copy of an existing row, which is written with the current apply batch. */
+    PendingEntryRow change(long logIndex) {
+        return changeOf(logIndex).after.orElseThrow();
+    }
+
+    void forget(long logIndex) {
+        changes.put(logIndex, new Change(changeOf(logIndex).before, Optional.empty()));
+    }
+
+    private Change changeOf(long logIndex) {
+        return changes.computeIfAbsent(logIndex, first -> {
+            Optional<PendingEntryRow> before = find(logIndex);
+            return new Change(before, before.map(PendingEntryRow::copy));
+        });
+    }
+
+    private static boolean hasPending(Optional<PendingEntryRow> row) {
+        return row.filter(found -> found.pendingCount() > 0).isPresent();
+    }
+
+    /**
+     * Returns the first log index in [fromIndex, toIndex) that still holds a pending message, including the changes of
+     * the current apply batch. It scans marker keys, because millions of rows may hold only outcome records.
+     */
+    OptionalLong firstPending(long fromIndex, long toIndex) {
+        long[] first = {toIndex};
+        changes.forEach((logIndex, change) -> {
+            if (hasPending(change.after)) {
+                first[0] = Math.min(first[0], logIndex);
+            }
+        });
+        if (fromIndex < first[0]) {
+            store.scan(
+                    Family.META,
+                    PendingMessageKeys.inLog(fromIndex),
+                    PendingMessageKeys.inLog(first[0]),
+                    (key, value) -> {
+                        boolean changed = changes.containsKey(PendingMessageKeys.numberOf(key));
+                        first[0] = changed ? first[0] : PendingMessageKeys.numberOf(key);
+                        return changed;
+                    });
+        }
+        return first[0] < toIndex ? OptionalLong.of(first[0]) : OptionalLong.empty();
+    }
+
+    /**
+     * Writes the changes of the current apply batch.
+     *
+     * @param nowMillis the entry time of the last change
+     * @param timed receives the indexed times that the leader must be notified of
+     */
+    void index(StateStore.Batch batch, long nowMillis, LongConsumer timed) {
+        changes.forEach((logIndex, change) -> {
+            recent.remove(logIndex);
+            Optional<PendingEntryRow> after = change.stored();
+            if (hasPending(after) && !hasPending(change.before)) {
+                batch.put(Family.META, PendingMessageKeys.inLog(logIndex), new byte[0]);
+            } else if (!hasPending(after) && hasPending(change.before)) {
+                batch.delete(Family.META, PendingMessageKeys.inLog(logIndex));
+            }
+            Optional<byte[]> key = after.map(PendingEntryTable::keyInIndex);
+            change.before
+                    .map(PendingEntryTable::keyInIndex)
+                    .filter(old -> key.isEmpty() || !Arrays.equals(old, key.get()))
+                    .ifPresent(old -> batch.delete(Family.META, old));
+            if (after.isEmpty()) {
+                change.before.ifPresent(gone -> batch.delete(Family.META, PendingMessageKeys.ofEntry(logIndex)));
+                return;
+            }
+            PendingEntryRow row = after.get();
+            batch.put(Family.META, PendingMessageKeys.ofEntry(logIndex), row.encode());
+            // The index holds a copy of the row, so that a scan sees one consistent state. Otherwise it could miss
+            // messages that are moving to their own rows.
+            batch.put(Family.META, key.orElseThrow(), row.encode());
+            if (!row.hasOpenTransactions() && (row.pendingCount() > 0 || row.isExpired(nowMillis + SOON_MILLIS))) {
+                timed.accept(row.nextMillis());
+            }
+        });
+    }
+
+    private static byte[] keyInIndex(PendingEntryRow row) {
+        return PendingMessageKeys.entryInIndex(
+                row.hasOpenTransactions() ? PendingMessageKeys.HALF : PendingMessageKeys.TIME,
+                row.nextMillis(),
+                row.logIndex());
+    }
+
+    boolean isChanged() {
+        return !changes.isEmpty();
+    }
+
+    /** Caches the changed rows, once the apply batch is in the store. */
+    void visible() {
+        changes.forEach((logIndex, change) -> change.stored().ifPresent(row -> recent.put(logIndex, row)));
+        changes.clear();
+    }
+
+    /** Discards all cached state, after the store was restored from a snapshot. */
+    void reload() {
+        changes.clear();
+        recent.clear();
+    }
+}

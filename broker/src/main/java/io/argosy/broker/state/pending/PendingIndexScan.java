@@ -1,0 +1,74 @@
+package io.argosy.broker.state.pending;
+
+import io.argosy.broker.state.pending.PendingMessageTable.DueTicket;
+import io.argosy.broker.state.store.StateStore;
+import io.argosy.broker.state.store.StateStore.Family;
+import java.nio.ByteBuffer;
+import java.util.Comparator;
+import java.util.Iterator;
+import java.util.PriorityQueue;
+import java.util.function.Predicate;
+
+/**
+ * Scans a time index of pending messages in time order. A log entry appears in the index only once, at the time of its
+ * next message, so the scan merges the entry's later messages with the following keys.
+ */
+final class PendingIndexScan {
+
+    private record EntryCursor(DueTicket next, Iterator<DueTicket> rest) {}
+
+    private final DueTicket from;
+    private final Predicate<DueTicket> visitor;
+    private final PriorityQueue<EntryCursor> open = new PriorityQueue<>(Comparator.comparing(EntryCursor::next));
+    private boolean wanted = true;
+
+    private PendingIndexScan(DueTicket from, Predicate<DueTicket> visitor) {
+        this.from = from;
+        this.visitor = visitor;
+    }
+
+    /** Scans the given index as {@link PendingMessageTable#scan(DueTicket, long, Predicate)} describes. */
+    static void run(StateStore store, byte index, DueTicket from, long toMillis, Predicate<DueTicket> visitor) {
+        PendingIndexScan scan = new PendingIndexScan(from, visitor);
+        long firstOfEntry = PendingMessage.ticket(PendingMessage.logIndexOf(from.ticket()), 0);
+        store.scan(
+                Family.META,
+                PendingMessageKeys.inIndex(index, from.millis(), firstOfEntry),
+                PendingMessageKeys.inIndex(index, toMillis, 0),
+                scan::found);
+        scan.visitBefore(new DueTicket(toMillis, 0));
+    }
+
+    private boolean found(byte[] key, byte[] value) {
+        ByteBuffer source = ByteBuffer.wrap(key, 1, 16);
+        DueTicket at = new DueTicket(source.getLong(), source.getLong());
+        visitBefore(at);
+        if (PendingMessageKeys.isEntryInIndex(key)) {
+            advance(PendingEntryRow.decode(PendingMessage.logIndexOf(at.ticket()), value)
+                    .dues());
+        } else {
+            visit(at);
+        }
+        return wanted;
+    }
+
+    private void visitBefore(DueTicket end) {
+        while (wanted && !open.isEmpty() && open.element().next.compareTo(end) < 0) {
+            EntryCursor first = open.remove();
+            visit(first.next);
+            advance(first.rest);
+        }
+    }
+
+    private void advance(Iterator<DueTicket> dues) {
+        if (dues.hasNext()) {
+            open.add(new EntryCursor(dues.next(), dues));
+        }
+    }
+
+    private void visit(DueTicket due) {
+        if (wanted && due.compareTo(from) >= 0) {
+            wanted = visitor.test(due);
+        }
+    }
+}

@@ -1,0 +1,168 @@
+package io.argosy.broker.state.pending;
+
+import io.argosy.broker.state.command.CancelPendingMessage;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * A delayed or half message that is not enqueued yet, or the outcome record of one that was canceled or committed.
+ *
+ * @param ticket the message's permanent id: {@code logIndex << 16 | ordinal} of the entry that stored it
+ * @param dueMillis the delivery time of a delayed message, the arrival time of a half message, or the commit time of a
+ *     committed message with its own row
+ * @param tagHash the hash of the tag, as stored in the queue index; valid only if the bytes are present
+ * @param user the sender of a half message; empty if unknown, and for other messages
+ * @param bytes the message as it was sent; empty in an outcome record, and unavailable while {@link #isInLog} is true
+ */
+public record PendingMessage(
+        long ticket,
+        long dueMillis,
+        int topicId,
+        int queueId,
+        int tagHash,
+        State state,
+        String user,
+        ByteBuffer bytes) {
+
+    /** How long the outcome record of a canceled message is kept, counted from its due time. */
+    public static final long WITHDRAWN_REMEMBERED_MILLIS = TimeUnit.DAYS.toMillis(1);
+
+    private static final long COMMITTED_REMEMBERED_MILLIS = TimeUnit.MINUTES.toMillis(10);
+
+    static final ByteBuffer NO_BYTES = ByteBuffer.allocate(0).asReadOnlyBuffer();
+
+    private static final byte VERSION = 1;
+
+    /** The layout version that stores the user name, with a two-byte length, before the message. */
+    private static final byte VERSION_WITH_USER = 2;
+
+    private static final int BYTES_POSITION = 22;
+
+    /** The state of a pending message. The codes are persisted, and the package documentation lists the transitions. */
+    public enum State {
+        /** A delayed message that awaits its delivery time. */
+        WAITS(0),
+        /** A message that was canceled or rolled back, and will not be delivered. */
+        WITHDRAWN(1),
+        /** A half message that awaits the end of its transaction. */
+        HALF(2),
+        COMMITTED(3);
+
+        private final byte code;
+
+        State(int code) {
+            this.code = (byte) code;
+        }
+
+        private static State ofCode(byte code) {
+            for (State state : values()) {
+                if (state.code == code) {
+                    return state;
+                }
+            }
+            throw new IllegalStateException("waiting message in the unknown state " + code);
+        }
+    }
+
+    /** Returns the ticket (the permanent id) of the pending message with this ordinal in a log entry. */
+    public static long ticket(long logIndex, int ordinal) {
+        return logIndex << 16 | ordinal;
+    }
+
+    /** Returns the log index of the entry that stored the ticket's message. */
+    public static long logIndexOf(long ticket) {
+        return ticket >>> 16;
+    }
+
+    /** Returns the ordinal of the ticket's message in its log entry. */
+    static int ordinalOf(long ticket) {
+        return (int) (ticket & 0xffff);
+    }
+
+    public long logIndex() {
+        return logIndexOf(ticket);
+    }
+
+    int ordinal() {
+        return ordinalOf(ticket);
+    }
+
+    /**
+     * Returns whether the message is pending and its bytes are only in the log, from where {@link PendingMessageReader} reads
+     * them.
+     */
+    public boolean isInLog() {
+        return isPending() && !bytes.hasRemaining();
+    }
+
+    /**
+     * Returns the serialized message.
+     *
+     * @throws IllegalStateException if {@link #isInLog} is true, so that empty bytes are never mistaken for the message
+     */
+    @Override
+    public ByteBuffer bytes() {
+        if (isInLog()) {
+            throw new IllegalStateException("the bytes of waiting message " + ticket + " were not fetched");
+        }
+        return bytes;
+    }
+
+    PendingMessage with(int itsTagHash, ByteBuffer itsBytes) {
+        return new PendingMessage(ticket, dueMillis, topicId, queueId, itsTagHash, state, user, itsBytes);
+    }
+
+    /** Returns whether the message still awaits its delivery time or the end of its transaction. */
+    public boolean isPending() {
+        return state == State.WAITS || state == State.HALF;
+    }
+
+    /** Returns the time at which the message's outcome record expires. */
+    public long expiryMillis() {
+        return dueMillis + (state == State.COMMITTED ? COMMITTED_REMEMBERED_MILLIS : WITHDRAWN_REMEMBERED_MILLIS);
+    }
+
+    /** Returns the command that cancels this message, or that removes its outcome record once it has expired. */
+    public CancelPendingMessage withdrawal(long nowMillis) {
+        return new CancelPendingMessage(nowMillis, ticket, topicId);
+    }
+
+    PendingMessage ended(State how, long atMillis) {
+        return new PendingMessage(ticket, atMillis, topicId, queueId, tagHash, how, "", NO_BYTES);
+    }
+
+    byte[] encode() {
+        byte[] by = user.getBytes(StandardCharsets.UTF_8);
+        int userBytes = by.length == 0 ? 0 : 2 + by.length;
+        ByteBuffer value = ByteBuffer.allocate(BYTES_POSITION + userBytes + bytes.remaining());
+        value.put(by.length == 0 ? VERSION : VERSION_WITH_USER)
+                .put(state.code)
+                .putLong(dueMillis)
+                .putInt(topicId)
+                .putInt(queueId)
+                .putInt(tagHash);
+        if (by.length > 0) {
+            value.putShort((short) by.length).put(by);
+        }
+        return value.put(bytes.duplicate()).array();
+    }
+
+    static PendingMessage decode(long ticket, byte[] value) {
+        if (value.length < BYTES_POSITION || (value[0] != VERSION && value[0] != VERSION_WITH_USER)) {
+            throw new IllegalStateException("waiting message " + ticket + " is stored in an unknown layout");
+        }
+        ByteBuffer source = ByteBuffer.wrap(value);
+        int userLength = value[0] == VERSION ? 0 : source.getShort(BYTES_POSITION) & 0xffff;
+        int position = value[0] == VERSION ? BYTES_POSITION : BYTES_POSITION + 2 + userLength;
+        return new PendingMessage(
+                ticket,
+                source.getLong(2),
+                source.getInt(10),
+                source.getInt(14),
+                source.getInt(18),
+                State.ofCode(value[1]),
+                new String(value, position - userLength, userLength, StandardCharsets.UTF_8),
+                source.slice(position, value.length - position));
+    }
+}

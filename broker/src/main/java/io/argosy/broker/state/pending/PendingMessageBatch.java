@@ -1,0 +1,67 @@
+package io.argosy.broker.state.pending;
+
+import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.EnqueueCondition;
+import io.argosy.broker.state.command.StorePending;
+import io.argosy.broker.state.command.StorePendingCompact;
+import io.argosy.wire.batch.CompactBatch;
+import java.nio.ByteBuffer;
+import java.util.Optional;
+
+/**
+ * The delayed or half messages of one log entry, all for the same queue. An instance is an immutable view of the
+ * entry's payload.
+ */
+public interface PendingMessageBatch {
+
+    /** @throws IllegalArgumentException if the payload is not a HOLD or HOLD_COMPACT command */
+    static PendingMessageBatch of(ByteBuffer payload) {
+        return Command.kindOf(payload) == Command.Kind.HOLD_COMPACT
+                ? of(StorePendingCompact.decode(payload))
+                : of(StorePending.decode(payload));
+    }
+
+    static PendingMessageBatch of(StorePending hold) {
+        return new PlainPendingBatch(hold);
+    }
+
+    static PendingMessageBatch of(StorePendingCompact hold) {
+        return new CompactPendingBatch(hold);
+    }
+
+    int topicId();
+
+    int queueId();
+
+    /** Returns the user who sent the messages; empty if unknown. */
+    String user();
+
+    /** Returns the number of messages, from 1 to 65535. */
+    int count();
+
+    /** Returns the total size of the messages as encoded in the log entry. */
+    int sizeBytes();
+
+    /** Returns the approximate total size of the messages if they were stored individually in the state store. */
+    default int expandedBytes() {
+        return sizeBytes();
+    }
+
+    EnqueueCondition until(int ordinal);
+
+    /** Returns the hash of a message's tag, as stored in the queue index. */
+    int tagHash(int ordinal);
+
+    /** Returns one serialized apache.rocketmq.v2.Message, which may be a view of the payload. */
+    ByteBuffer message(int ordinal);
+
+    /** Returns the HOLD_COMPACT command of the entry; empty if the messages were sent individually. */
+    default Optional<StorePendingCompact> compactCommand() {
+        return Optional.empty();
+    }
+
+    /** Returns the compact batch of the entry; empty if the messages were sent individually. */
+    default Optional<CompactBatch> compact() {
+        return compactCommand().map(StorePendingCompact::batch);
+    }
+}

@@ -1,0 +1,67 @@
+package io.argosy.broker.state.pending;
+
+import io.argosy.broker.state.command.EnqueueCondition;
+import io.argosy.broker.state.command.PublishBatch;
+import io.argosy.broker.state.command.StorePending;
+import java.nio.ByteBuffer;
+
+/** The pending messages of a HOLD entry, which stores each message individually. */
+final class PlainPendingBatch implements PendingMessageBatch {
+
+    private final StorePending hold;
+    private final PublishBatch batch;
+    private final ByteBuffer payload;
+    /** The start position of each message, followed by the end position of the last one. */
+    private final int[] positions;
+
+    PlainPendingBatch(StorePending hold) {
+        this.hold = hold;
+        batch = hold.messages();
+        payload = batch.encode();
+        positions = new int[batch.count() + 1];
+        positions[0] = batch.messagesPosition();
+        for (int i = 0; i < batch.count(); i++) {
+            positions[i + 1] = positions[i] + batch.messageLength(i);
+        }
+    }
+
+    @Override
+    public int topicId() {
+        return batch.topicId();
+    }
+
+    @Override
+    public int queueId() {
+        return batch.queueId();
+    }
+
+    @Override
+    public String user() {
+        return hold.user();
+    }
+
+    @Override
+    public int count() {
+        return batch.count();
+    }
+
+    @Override
+    public int sizeBytes() {
+        return positions[count()] - positions[0];
+    }
+
+    @Override
+    public EnqueueCondition until(int ordinal) {
+        return hold.conditions().get(ordinal);
+    }
+
+    @Override
+    public int tagHash(int ordinal) {
+        return batch.tagHash(ordinal);
+    }
+
+    @Override
+    public ByteBuffer message(int ordinal) {
+        return payload.slice(positions[ordinal], batch.messageLength(ordinal));
+    }
+}

@@ -1,0 +1,294 @@
+package io.argosy.broker.state.queue;
+
+import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.EnqueuePendingCompact;
+import io.argosy.broker.state.command.PublishMultiQueue;
+import io.argosy.broker.state.command.StorePendingCompact;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.feature.FeatureLevel;
+import io.argosy.broker.state.message.MessageScanner;
+import io.argosy.broker.state.pending.PendingMessage;
+import io.argosy.broker.state.pending.PendingMessageBatch;
+import io.argosy.broker.state.pending.PendingMessageTable;
+import io.argosy.broker.state.store.CommandApplier;
+import io.argosy.broker.state.store.StateStore;
+import io.argosy.broker.state.topic.TopicTable;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.raft.LogEntry;
+import io.argosy.wire.batch.CompactBatch;
+import io.argosy.wire.batch.CompactBatchCursor;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.ToIntFunction;
+
+/**
+ * Applies log entries with compact batches. It assigns a batch the next offsets of its queue, unless the same or a
+ * newer batch of that producer was already stored. Pending messages get tickets instead, and get offsets when they are
+ * enqueued.
+ *
+ * <p>A producer has at most one batch in flight per queue, so its latest sequence number suffices for deduplication.
+ * The exception is a batch with newer message ids: clients up to commit 87d45687 restart at sequence number 1 if a
+ * queue was missing from their route for a while.
+ *
+ * <p>After deduplication, the applier checks that a batch's message groups belong to its queue, and records a rejection
+ * like an offset. A rejected producer can therefore safely resend the messages another way: no attempt has stored them,
+ * and none will.
+ */
+public final class CompactBatchApplier implements CommandApplier {
+
+    /**
+     * How long a producer's latest batch is remembered for deduplication, in entry time. This exceeds the retry period
+     * of any producer.
+     */
+    public static final long WINDOW_MILLIS = 600_000;
+
+    /** The maximum number of producer and queue pairs remembered for deduplication; about 70 bytes each. */
+    static final int ROWS_MAX = 1_000_000;
+
+    /**
+     * The maximum number of multi-queue entries with remembered batches; about 85 bytes each. Replicas must agree on
+     * the limit, so another value needs a feature level.
+     */
+    private static final int ENTRY_ROWS_MAX = 1 << 17;
+
+    /** Recorded instead of an offset for a batch whose message groups do not belong to its queue. */
+    private static final long MISPLACED = -1;
+
+    private final TopicTable topics;
+    private final QueueIndex queues;
+    private final PendingMessageTable pending;
+    private final FeatureLevel features;
+    private ProducerSequenceStore producers;
+
+    private final MessageScanner scan = new MessageScanner();
+
+    private final StoredMessageCounters stored = new StoredMessageCounters();
+
+    /** Loads the persisted state from the store. */
+    public CompactBatchApplier(
+            StateStore store,
+            TopicTable topics,
+            QueueIndex queues,
+            PendingMessageTable pending,
+            FeatureLevel features) {
+        this.pending = pending;
+        this.topics = topics;
+        this.queues = queues;
+        this.features = features;
+        topics.onRestore((topicId, renamed, entryTimeMillis) -> topicRestored(topicId, renamed));
+        this.producers =
+                new ProducerSequenceStore(store, new ProducerSequenceTable(WINDOW_MILLIS, ROWS_MAX), ENTRY_ROWS_MAX);
+    }
+
+    @Override
+    public void reload(StateStore store) {
+        producers = new ProducerSequenceStore(store, producers.sequences().emptied(), ENTRY_ROWS_MAX);
+    }
+
+    /** Returns the counters of stored messages, which any thread may read. */
+    public StoredMessageCounters stored() {
+        return stored;
+    }
+
+    @Override
+    public Set<Command.Kind> kinds() {
+        return Set.of(
+                Command.Kind.PUBLISH_COMPACT,
+                Command.Kind.PUBLISH_MULTI,
+                Command.Kind.HOLD_COMPACT,
+                Command.Kind.RELEASE_COMPACT);
+    }
+
+    @Override
+    public Object sequence(LogEntry entry, ByteBuffer payload, long entryTimeMillis) {
+        Command.Kind kind = Command.kindOf(payload);
+        if (kind == Command.Kind.RELEASE_COMPACT) {
+            return release(entry.index(), EnqueuePendingCompact.decode(payload), entryTimeMillis);
+        }
+        producers.evictOld(entryTimeMillis);
+        if (kind == Command.Kind.PUBLISH_MULTI) {
+            return storeAll(entry.index(), PublishMultiQueue.decode(payload).batches(), entryTimeMillis);
+        }
+        Optional<StorePendingCompact> hold =
+                kind == Command.Kind.HOLD_COMPACT ? Optional.of(StorePendingCompact.decode(payload)) : Optional.empty();
+        CompactBatch batch = hold.isPresent() ? hold.get().batch() : CompactBatch.of(payload);
+        return store(entry.index(), batch, hold, entryTimeMillis);
+    }
+
+    /**
+     * Enqueues the messages that are still pending, and returns their number. Messages for a purged topic are dropped.
+     * A soft-deleted topic still receives them, because it may be restored.
+     */
+    private Integer release(long logIndex, EnqueuePendingCompact release, long entryTimeMillis) {
+        CompactBatch batch = release.batch();
+        Optional<TopicView> topic = topics.stored(batch.topicId()).filter(found -> found.hasQueue(batch.queueId()));
+        TagHashes tags = tagHashes(batch);
+        int waited = 0;
+        int first = 0;
+        for (int i = 0; i <= batch.count(); i++) {
+            if (i == batch.count() || !pending.take(release.firstTicket() + i, entryTimeMillis)) {
+                if (topic.isPresent() && i > first) {
+                    queues.append(topic.get(), batch.queueId(), logIndex, first, i - first, entryTimeMillis, tags);
+                }
+                waited += i - first;
+                first = i + 1;
+            }
+        }
+        return waited;
+    }
+
+    private PublishOutcome store(
+            long logIndex, CompactBatch batch, Optional<StorePendingCompact> hold, long entryTimeMillis) {
+        Optional<TopicView> topic = topics.topic(batch.topicId());
+        int queueId = batch.queueId();
+        if (topic.isEmpty() || (!topic.get().hasQueue(queueId) && !batch.hasGroups())) {
+            return new PublishOutcome.NoSuchQueue();
+        }
+        int row = rowOf(batch);
+        if (isDuplicate(batch, row)) {
+            return duplicate(batch, row);
+        }
+        long base = hold.isPresent()
+                ? hold(logIndex, hold.get(), entryTimeMillis)
+                : append(topic.get(), logIndex, batch, entryTimeMillis);
+        if (batch.producer() != 0) {
+            long idCounter =
+                    features.isOn(Feature.REPETITIONS_BY_ID) ? newestId(batch, row) : ProducerSequenceTable.ID_UNKNOWN;
+            producers.remember(logIndex, batch, idCounter, base, entryTimeMillis);
+        }
+        return outcome(base);
+    }
+
+    private MultiQueuePublishOutcome storeAll(long logIndex, List<CompactBatch> batches, long entryTimeMillis) {
+        int topicId = batches.get(0).topicId();
+        Optional<TopicView> topic = topics.topic(topicId);
+        List<PublishOutcome> outcomes = new ArrayList<>(batches.size());
+        int firstOrdinal = 0;
+        for (CompactBatch batch : batches) {
+            outcomes.add(
+                    topic.isPresent() && topic.get().hasQueue(batch.queueId())
+                            ? storePart(topic.get(), logIndex, batch, firstOrdinal, entryTimeMillis)
+                            : new PublishOutcome.NoSuchQueue());
+            firstOrdinal += batch.count();
+        }
+        queues.endEntry(topicId, logIndex);
+        producers.endEntry(logIndex, entryTimeMillis);
+        return new MultiQueuePublishOutcome(outcomes);
+    }
+
+    private PublishOutcome storePart(
+            TopicView topic, long logIndex, CompactBatch batch, int firstOrdinal, long entryTimeMillis) {
+        int row = rowOf(batch);
+        if (isDuplicate(batch, row)) {
+            return duplicate(batch, row);
+        }
+        stored.add(batch.count(), batch.sizeBytes());
+        TagHashes inBatch = tagHashes(batch);
+        TagHashes inEntry = batch.hasAttributes() ? ordinal -> inBatch.tagHash(ordinal - firstOrdinal) : inBatch;
+        long base = queues.appendPart(
+                topic, batch.queueId(), logIndex, firstOrdinal, batch.count(), entryTimeMillis, inEntry);
+        if (batch.producer() != 0) {
+            producers.rememberPart(logIndex, batch, newestId(batch, row), base, entryTimeMillis);
+        }
+        return new PublishOutcome.Stored(base);
+    }
+
+    /** Returns the deduplication row of the batch's producer and queue; negative if there is none. */
+    private int rowOf(CompactBatch batch) {
+        return batch.producer() == 0
+                ? -1
+                : producers.sequences().find(batch.producer(), batch.topicId(), batch.queueId());
+    }
+
+    private boolean isDuplicate(CompactBatch batch, int row) {
+        return row >= 0 && batch.sequence() <= producers.sequences().sequence(row) && !hasNewerIds(batch, row);
+    }
+
+    private PublishOutcome duplicate(CompactBatch batch, int row) {
+        return batch.sequence() == producers.sequences().sequence(row)
+                ? outcome(producers.sequences().baseOffset(row))
+                : new PublishOutcome.Superseded();
+    }
+
+    /** Returns whether the batch has newer message ids than the recorded ones. The id counter may wrap around. */
+    private boolean hasNewerIds(CompactBatch batch, int row) {
+        long known = producers.sequences().idCounter(row);
+        return known != ProducerSequenceTable.ID_UNKNOWN && batch.idCounter() - (int) known > 0;
+    }
+
+    private long hold(long logIndex, StorePendingCompact hold, long entryTimeMillis) {
+        pending.hold(logIndex, PendingMessageBatch.of(hold), entryTimeMillis);
+        return PendingMessage.ticket(logIndex, 0);
+    }
+
+    private static PublishOutcome outcome(long base) {
+        return base == MISPLACED ? new PublishOutcome.WrongQueue() : new PublishOutcome.Stored(base);
+    }
+
+    private long append(TopicView topic, long logIndex, CompactBatch batch, long entryTimeMillis) {
+        TagHashes groups = batch.hasGroups() ? hashes(batch, MessageScanner::groupHash) : TagHashes.NONE;
+        for (int i = 0; batch.hasGroups() && i < batch.count(); i++) {
+            if (!topic.isFifo() || topic.queueOfGroup(groups.tagHash(i)) != batch.queueId()) {
+                return MISPLACED;
+            }
+        }
+        stored.add(batch.count(), batch.sizeBytes());
+        return queues.append(
+                topic, batch.queueId(), logIndex, 0, batch.count(), entryTimeMillis, tagHashes(batch), groups);
+    }
+
+    private TagHashes tagHashes(CompactBatch batch) {
+        return hashes(batch, MessageScanner::tagHash);
+    }
+
+    private TagHashes hashes(CompactBatch batch, ToIntFunction<MessageScanner> hash) {
+        if (!batch.hasAttributes()) {
+            return TagHashes.NONE;
+        }
+        int[] hashes = new int[batch.count()];
+        ByteBuffer bytes = batch.bytes();
+        CompactBatchCursor cursor = batch.cursor();
+        while (cursor.next()) {
+            if (cursor.systemLength() == 0) {
+                continue;
+            }
+            if (!scan.scanAttributes(bytes, 0, 0, cursor.systemPosition(), cursor.systemLength())) {
+                throw new IllegalStateException("stored attributes are corrupt: " + scan.problem());
+            }
+            hashes[cursor.ordinal()] = hash.applyAsInt(scan);
+        }
+        return ordinal -> hashes[ordinal];
+    }
+
+    /**
+     * Returns the newer of the recorded id counter and the batch's. A batch that was redirected from another queue has
+     * older ids than its predecessors.
+     */
+    private int newestId(CompactBatch batch, int row) {
+        ProducerSequenceTable sequences = producers.sequences();
+        boolean older =
+                row >= 0 && sequences.idCounter(row) != ProducerSequenceTable.ID_UNKNOWN && !hasNewerIds(batch, row);
+        return older ? (int) sequences.idCounter(row) : batch.idCounter();
+    }
+
+    /**
+     * Drops deduplication rows of a restored topic that could make a new batch look like a duplicate. Producers number
+     * their batches per topic name, and may have restarted at 1.
+     */
+    private void topicRestored(int topicId, boolean renamed) {
+        ProducerSequenceTable sequences = producers.sequences();
+        for (int row : sequences.rowsOf(topicId)) {
+            if (renamed || sequences.idCounter(row) == ProducerSequenceTable.ID_UNKNOWN) {
+                producers.evict(row);
+            }
+        }
+    }
+
+    @Override
+    public void index(StateStore.Batch batch) {
+        producers.writeTo(batch);
+    }
+}

@@ -1,0 +1,250 @@
+package io.argosy.broker.state.queue;
+
+import io.argosy.broker.state.store.PendingWrites;
+import io.argosy.broker.state.store.StateStore;
+import io.argosy.broker.state.store.StateStore.Family;
+import io.argosy.wire.batch.CompactBatch;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Updates and persists {@link ProducerSequenceTable}, the deduplication state of compact batches. The store is read only at
+ * startup. Applier thread only.
+ *
+ * <p>The rows are in {@link Family#PRODUCERS}, big endian. A batch with its own log entry has a <i>single row</i>. The
+ * key is producer (8), topic id (4), queue id (4). The value is version 1 (1), time (8), sequence (8), base offset or
+ * first ticket (8; -1 if its message groups were misplaced), log index of the entry (8). From feature level 10 on,
+ * version 2 appends the newest id counter of a batch (4).
+ *
+ * <p>The batches of a multi-queue entry share an <i>entry row</i>. The key is 17 bytes 0xff, log index (8). The value
+ * is version 1 (1), time (8), topic id (4), and per batch producer (8), queue id (4), sequence (8), base offset (8),
+ * newest id counter (4). An entry row is deleted when all of its batches are superseded or evicted.
+ */
+final class ProducerSequenceStore {
+
+    private static final int KEY_BYTES = 16;
+    private static final int VERSION_1_BYTES = 33;
+    private static final int VERSION_2_BYTES = 37;
+    private static final int LOG_INDEX_AT = 25;
+
+    private static final int ENTRY_PREFIX_BYTES = KEY_BYTES + 1;
+    private static final byte ENTRY_VERSION = 1;
+    private static final int ENTRY_HEAD_BYTES = 13;
+    private static final int ENTRY_BATCH_BYTES = 32;
+
+    private record SingleRow(ByteBuffer key, ByteBuffer value) {
+        long logIndex() {
+            return value.getLong(LOG_INDEX_AT);
+        }
+    }
+
+    private final ProducerSequenceTable sequences;
+    private final int entryRowsMax;
+
+    /** For each entry row by log index, the number of its batches that are still the newest of their queue. */
+    private final Map<Long, int[]> references = new HashMap<>();
+
+    /** The writes of the current apply batch, in order. */
+    private final PendingWrites writes = new PendingWrites(Family.PRODUCERS);
+
+    /** The value of the current entry's row. */
+    private ByteBuffer entryRow = ByteBuffer.allocate(1024);
+
+    /** Loads the stored rows into the empty table in log order, which is also the eviction order. */
+    ProducerSequenceStore(StateStore store, ProducerSequenceTable sequences, int entryRowsMax) {
+        this.sequences = sequences;
+        this.entryRowsMax = entryRowsMax;
+        Deque<SingleRow> singles = singleRows(store);
+        store.scan(Family.PRODUCERS, entryKey(0), entryKey(Long.MAX_VALUE), (key, value) -> {
+            long logIndex = ByteBuffer.wrap(key).getLong(ENTRY_PREFIX_BYTES);
+            while (!singles.isEmpty() && singles.element().logIndex() < logIndex) {
+                load(singles.remove());
+            }
+            load(logIndex, ByteBuffer.wrap(value));
+            return true;
+        });
+        singles.forEach(this::load);
+    }
+
+    private static Deque<SingleRow> singleRows(StateStore store) {
+        List<SingleRow> rows = new ArrayList<>();
+        store.scan(Family.PRODUCERS, new byte[0], entryKey(0), (key, value) -> {
+            if (!(value.length == VERSION_1_BYTES && value[0] == 1)
+                    && !(value.length == VERSION_2_BYTES && value[0] == 2)) {
+                throw unknownLayout();
+            }
+            rows.add(new SingleRow(ByteBuffer.wrap(key), ByteBuffer.wrap(value)));
+            return true;
+        });
+        rows.sort(Comparator.comparingLong(SingleRow::logIndex));
+        return new ArrayDeque<>(rows);
+    }
+
+    private static IllegalStateException unknownLayout() {
+        return new IllegalStateException("a producer is stored in an unknown layout");
+    }
+
+    private void load(SingleRow row) {
+        put(
+                row.key.getLong(0),
+                row.key.getInt(8),
+                row.key.getInt(12),
+                row.value.getLong(9),
+                row.value.get(0) == 1 ? ProducerSequenceTable.ID_UNKNOWN : row.value.getInt(VERSION_1_BYTES),
+                row.value.getLong(17),
+                row.value.getLong(1),
+                ProducerSequenceTable.NO_ENTRY_ROW);
+    }
+
+    private void load(long logIndex, ByteBuffer value) {
+        if (value.get() != ENTRY_VERSION) {
+            throw unknownLayout();
+        }
+        long timeMillis = value.getLong();
+        int topicId = value.getInt();
+        while (value.hasRemaining()) {
+            long producer = value.getLong();
+            int queueId = value.getInt();
+            long sequence = value.getLong();
+            long base = value.getLong();
+            put(producer, topicId, queueId, sequence, value.getInt(), base, timeMillis, logIndex);
+        }
+    }
+
+    /** Returns the in-memory table, which callers must not modify. */
+    ProducerSequenceTable sequences() {
+        return sequences;
+    }
+
+    /**
+     * Remembers a batch that has a log entry of its own.
+     *
+     * @param idCounter may be {@link ProducerSequenceTable#ID_UNKNOWN}
+     */
+    void remember(long logIndex, CompactBatch batch, long idCounter, long base, long timeMillis) {
+        put(batch, idCounter, base, timeMillis, ProducerSequenceTable.NO_ENTRY_ROW);
+        boolean withId = idCounter != ProducerSequenceTable.ID_UNKNOWN;
+        ByteBuffer value = ByteBuffer.allocate(withId ? VERSION_2_BYTES : VERSION_1_BYTES)
+                .put((byte) (withId ? 2 : 1))
+                .putLong(timeMillis)
+                .putLong(batch.sequence())
+                .putLong(base)
+                .putLong(logIndex);
+        if (withId) {
+            value.putInt((int) idCounter);
+        }
+        writes.put(key(batch.producer(), batch.topicId(), batch.queueId()), value.array());
+        evictOld(timeMillis);
+    }
+
+    /** Remembers a batch of a multi-queue entry. Call {@link #endEntry} after the last batch. */
+    void rememberPart(long logIndex, CompactBatch batch, int idCounter, long base, long timeMillis) {
+        put(batch, idCounter, base, timeMillis, logIndex);
+        if (entryRow.remaining() < ENTRY_HEAD_BYTES + ENTRY_BATCH_BYTES) {
+            entryRow = ByteBuffer.allocate(2 * entryRow.capacity()).put(entryRow.flip());
+        }
+        if (entryRow.position() == 0) {
+            entryRow.put(ENTRY_VERSION).putLong(timeMillis).putInt(batch.topicId());
+        }
+        entryRow.putLong(batch.producer())
+                .putInt(batch.queueId())
+                .putLong(batch.sequence())
+                .putLong(base)
+                .putInt(idCounter);
+    }
+
+    void endEntry(long logIndex, long timeMillis) {
+        if (entryRow.position() > 0) {
+            writes.put(entryKey(logIndex), Arrays.copyOf(entryRow.array(), entryRow.position()));
+            entryRow.clear();
+            evictOld(timeMillis);
+        }
+    }
+
+    private void put(CompactBatch batch, long idCounter, long base, long timeMillis, long entry) {
+        put(batch.producer(), batch.topicId(), batch.queueId(), batch.sequence(), idCounter, base, timeMillis, entry);
+    }
+
+    /** @param entry log index of the entry row that stores the batch, or {@link ProducerSequenceTable#NO_ENTRY_ROW} */
+    private void put(
+            long producer,
+            int topicId,
+            int queueId,
+            long sequence,
+            long idCounter,
+            long base,
+            long timeMillis,
+            long entry) {
+        boolean isSingle = entry == ProducerSequenceTable.NO_ENTRY_ROW;
+        if (!isSingle) {
+            references.computeIfAbsent(entry, first -> new int[1])[0]++;
+        }
+        int old = sequences.find(producer, topicId, queueId);
+        // A single row overwrites the previous single row, so no deletion is needed in that case.
+        if (old >= 0 && !(isSingle && sequences.entryRow(old) == ProducerSequenceTable.NO_ENTRY_ROW)) {
+            release(old);
+        }
+        sequences.setEntryRow(sequences.put(producer, topicId, queueId, sequence, idCounter, base, timeMillis), entry);
+    }
+
+    /**
+     * Evicts the oldest batches while they are expired or a limit is exceeded. The batches of an entry row are evicted
+     * together, because a restart would otherwise load all of them again.
+     */
+    void evictOld(long nowMillis) {
+        while (references.size() > entryRowsMax || sequences.nextToEvict(nowMillis) >= 0) {
+            int row = sequences.oldest();
+            long entry = sequences.entryRow(row);
+            evict(row);
+            while (references.containsKey(entry)) {
+                evict(sequences.oldest());
+            }
+        }
+    }
+
+    /**
+     * Evicts one batch. The caller must evict all batches of an entry row or none; they all belong to one topic and
+     * have an id counter.
+     */
+    void evict(int row) {
+        release(row);
+        sequences.evict(row);
+    }
+
+    private void release(int row) {
+        long entry = sequences.entryRow(row);
+        int[] count = references.get(entry);
+        if (count == null) {
+            writes.delete(key(sequences.producer(row), sequences.topicId(row), sequences.queueId(row)));
+        } else if (--count[0] == 0) {
+            references.remove(entry);
+            writes.delete(entryKey(entry));
+        }
+    }
+
+    void writeTo(StateStore.Batch batch) {
+
+        writes.drainTo(batch);
+    }
+
+    private static byte[] key(long producer, int topicId, int queueId) {
+        return ByteBuffer.allocate(KEY_BYTES)
+                .putLong(producer)
+                .putInt(topicId)
+                .putInt(queueId)
+                .array();
+    }
+
+    private static byte[] entryKey(long logIndex) {
+        byte[] key = new byte[ENTRY_PREFIX_BYTES + Long.BYTES];
+        Arrays.fill(key, (byte) 0xff);
+        return ByteBuffer.wrap(key).putLong(ENTRY_PREFIX_BYTES, logIndex).array();
+    }
+}

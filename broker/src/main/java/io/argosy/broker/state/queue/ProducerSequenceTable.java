@@ -1,0 +1,240 @@
+package io.argosy.broker.state.queue;
+
+import java.util.Arrays;
+import java.util.stream.IntStream;
+
+/**
+ * The latest stored compact batch of each producer and queue, for deduplication. The contents depend only on the log: a
+ * row is evicted when it is older than the window, or, oldest first, when there are too many. Applier thread only.
+ *
+ * <p>Rows are stored in parallel arrays that grow on demand. An open-addressing hash table maps keys to row numbers,
+ * and a doubly linked list keeps the rows in write order.
+ */
+final class ProducerSequenceTable {
+
+    static final long ID_UNKNOWN = Long.MIN_VALUE;
+
+    /** Stored instead of an entry row's log index for a batch that has its own row; see {@link ProducerSequenceStore}. */
+    static final long NO_ENTRY_ROW = 0;
+
+    private static final int NONE = -1;
+    private static final int ROWS_MIN = 64;
+
+    private final long windowMillis;
+    private final int rowsMax;
+
+    private long[] producers = new long[ROWS_MIN];
+    private int[] topicIds = new int[ROWS_MIN];
+    private int[] queueIds = new int[ROWS_MIN];
+    private long[] sequences = new long[ROWS_MIN];
+    private long[] idCounters = new long[ROWS_MIN];
+    private long[] baseOffsets = new long[ROWS_MIN];
+    private long[] timesMillis = new long[ROWS_MIN];
+    private long[] entryRows = new long[ROWS_MIN];
+    private int[] older = new int[ROWS_MIN];
+    private int[] newer = new int[ROWS_MIN];
+
+    private int oldest = NONE;
+    private int newest = NONE;
+
+    /** The head of the list of free rows, linked through {@link #older}. */
+    private int free = NONE;
+
+    private int rowsUsed;
+    private int size;
+
+    /** The hash table, at most half full. A slot holds a row number plus one, or 0 if it is free. */
+    private int[] table = new int[2 * ROWS_MIN];
+
+    ProducerSequenceTable(long windowMillis, int rowsMax) {
+        this.windowMillis = windowMillis;
+        this.rowsMax = rowsMax;
+    }
+
+    /** Returns a new, empty table with the same limits. */
+    ProducerSequenceTable emptied() {
+        return new ProducerSequenceTable(windowMillis, rowsMax);
+    }
+
+    int size() {
+        return size;
+    }
+
+    /** Returns the row number for the producer and queue, or -1 if there is none. */
+    int find(long producer, int topicId, int queueId) {
+        int mask = table.length - 1;
+        for (int slot = slotOf(producer, topicId, queueId); table[slot] != 0; slot = (slot + 1) & mask) {
+            int row = table[slot] - 1;
+            if (producers[row] == producer && topicIds[row] == topicId && queueIds[row] == queueId) {
+                return row;
+            }
+        }
+        return NONE;
+    }
+
+    long producer(int row) {
+        return producers[row];
+    }
+
+    int topicId(int row) {
+        return topicIds[row];
+    }
+
+    int queueId(int row) {
+        return queueIds[row];
+    }
+
+    long sequence(int row) {
+        return sequences[row];
+    }
+
+    /** Returns the newest message id counter of the producer's batches for the queue, or {@link #ID_UNKNOWN}. */
+    long idCounter(int row) {
+        return idCounters[row];
+    }
+
+    long baseOffset(int row) {
+        return baseOffsets[row];
+    }
+
+    long entryRow(int row) {
+        return entryRows[row];
+    }
+
+    void setEntryRow(int row, long logIndex) {
+        entryRows[row] = logIndex;
+    }
+
+    /** Returns the least recently written row, or -1 if the table is empty. */
+    int oldest() {
+        return oldest;
+    }
+
+    /** Writes a row, which becomes the newest one, and returns it. */
+    int put(long producer, int topicId, int queueId, long sequence, long idCounter, long baseOffset, long timeMillis) {
+        int row = find(producer, topicId, queueId);
+        if (row == NONE) {
+            row = newRow();
+            producers[row] = producer;
+            topicIds[row] = topicId;
+            queueIds[row] = queueId;
+            insert(row);
+            size++;
+        } else {
+            unlink(row);
+        }
+        sequences[row] = sequence;
+        idCounters[row] = idCounter;
+        baseOffsets[row] = baseOffset;
+        timesMillis[row] = timeMillis;
+        older[row] = newest;
+        newer[row] = NONE;
+        if (newest == NONE) {
+            oldest = row;
+        } else {
+            newer[newest] = row;
+        }
+        newest = row;
+        return row;
+    }
+
+    /** Returns the oldest row if it has expired or the table is over its limit; otherwise -1. */
+    int nextToEvict(long nowMillis) {
+        return size > rowsMax || (size > 0 && timesMillis[oldest] + windowMillis <= nowMillis) ? oldest : NONE;
+    }
+
+    /** Returns the rows of a topic, by scanning all rows. */
+    int[] rowsOf(int topicId) {
+        return IntStream.iterate(oldest, row -> row != NONE, row -> newer[row])
+                .filter(row -> topicIds[row] == topicId)
+                .toArray();
+    }
+
+    void evict(int row) {
+        unlink(row);
+        remove(row);
+        older[row] = free;
+        free = row;
+        size--;
+    }
+
+    private int newRow() {
+        if (free != NONE) {
+            int row = free;
+            free = older[row];
+            return row;
+        }
+        if (rowsUsed == producers.length) {
+            grow(2 * rowsUsed);
+        }
+        return rowsUsed++;
+    }
+
+    private void grow(int rows) {
+        producers = Arrays.copyOf(producers, rows);
+        topicIds = Arrays.copyOf(topicIds, rows);
+        queueIds = Arrays.copyOf(queueIds, rows);
+        sequences = Arrays.copyOf(sequences, rows);
+        idCounters = Arrays.copyOf(idCounters, rows);
+        baseOffsets = Arrays.copyOf(baseOffsets, rows);
+        timesMillis = Arrays.copyOf(timesMillis, rows);
+        entryRows = Arrays.copyOf(entryRows, rows);
+        older = Arrays.copyOf(older, rows);
+        newer = Arrays.copyOf(newer, rows);
+        table = new int[2 * rows];
+        for (int row = oldest; row != NONE; row = newer[row]) {
+            insert(row);
+        }
+    }
+
+    private void unlink(int row) {
+        if (older[row] == NONE) {
+            oldest = newer[row];
+        } else {
+            newer[older[row]] = newer[row];
+        }
+        if (newer[row] == NONE) {
+            newest = older[row];
+        } else {
+            older[newer[row]] = older[row];
+        }
+    }
+
+    private int slotOf(long producer, int topicId, int queueId) {
+        // Producer ids are random and so already well distributed. The multiplication spreads the queues of one
+        // producer.
+        long hash = (producer ^ ((long) topicId << 32 | (queueId & 0xffff_ffffL))) * 0x9e3779b97f4a7c15L;
+        return (int) (hash >>> 32) & (table.length - 1);
+    }
+
+    private int slotOf(int row) {
+        return slotOf(producers[row], topicIds[row], queueIds[row]);
+    }
+
+    private void insert(int row) {
+        int mask = table.length - 1;
+        int slot = slotOf(row);
+        while (table[slot] != 0) {
+            slot = (slot + 1) & mask;
+        }
+        table[slot] = row + 1;
+    }
+
+    /** Removes a row from the hash table, and shifts later slots back so that no probe sequence is broken. */
+    private void remove(int row) {
+        int mask = table.length - 1;
+        int gap = slotOf(row);
+        while (table[gap] != row + 1) {
+            gap = (gap + 1) & mask;
+        }
+        for (int slot = (gap + 1) & mask; table[slot] != 0; slot = (slot + 1) & mask) {
+            int wanted = slotOf(table[slot] - 1);
+            // A row may move into the gap if the gap is cyclically between its home slot and its current slot.
+            if (((slot - wanted) & mask) >= ((slot - gap) & mask)) {
+                table[gap] = table[slot];
+                gap = slot;
+            }
+        }
+        table[gap] = 0;
+    }
+}

@@ -1,0 +1,12 @@
+package io.argosy.broker.state.queue;
+
+/**
+ * A listener for new messages in a queue. It is called once per queue and apply batch, after the messages become
+ * readable. It runs on the applier thread and must not block.
+ */
+@FunctionalInterface
+public interface QueueAppendListener {
+
+    /** @param maxOffset the offset after the last message of the queue */
+    void advanced(int topicId, int queueId, long maxOffset);
+}

@@ -1,0 +1,153 @@
+package io.argosy.broker.state.queue;
+
+import io.argosy.broker.state.store.StateStore;
+import io.argosy.broker.state.store.StateStore.Family;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BiPredicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Incrementally deletes the queue index keys of trimmed messages, a few per apply batch. One trim may affect 65,536
+ * queues of a topic, and new messages wait for the batch. The last key of each queue is kept, because it determines the
+ * queue's next offset. Applier thread only.
+ */
+final class QueueIndexCleaner {
+
+    private static final int VISITS_PER_BATCH = 8;
+    private static final int KEYS_PER_VISIT = 128;
+    /**
+     * The maximum number of keys to delete individually; more are deleted as a range. Readers must skip individual
+     * tombstones, but RocksDB re-sorts all range tombstones on the first read after each new one.
+     */
+    private static final int SINGLE_KEYS_MAX = 16;
+
+    /** The maximum number of live keys that a scan skips to reach the next queue; skipping is cheaper than seeking. */
+    private static final int SKIPPED_KEYS_MAX = 8;
+
+    /** The length of the key prefix that holds the topic id and queue id. */
+    private static final int QUEUE_BYTES = 8;
+
+    private static final byte[] FIRST = QueueIndex.key(0, 0, 0);
+    private static final byte[] BEHIND_ALL = QueueIndex.key(Integer.MAX_VALUE, 0, 0);
+
+    /** Tests whether all messages of a run have been trimmed. */
+    interface TrimPredicate {
+        boolean test(int topicId, MessageRun run);
+    }
+
+    private final TrimPredicate trimmed;
+    /** The key at which the sweep continues; empty while the sweep is idle. */
+    private Optional<byte[]> position = Optional.empty();
+    /** Whether another pass is needed, because a trim happened during the current pass. */
+    private boolean again;
+
+    QueueIndexCleaner(TrimPredicate trimmed) {
+        this.trimmed = trimmed;
+    }
+
+    /**
+     * Schedules a pass over all queues after a trim. A pass in progress finishes first, so that the last queues are not
+     * starved.
+     */
+    void begin() {
+        again = position.isPresent();
+        position = position.or(() -> Optional.of(FIRST));
+    }
+
+    /**
+     * Adds a bounded number of key deletions to the batch.
+     *
+     * @param store the store, which does not contain the batch yet
+     */
+    void run(StateStore store, StateStore.Batch batch) {
+        for (int looksLeft = VISITS_PER_BATCH; looksLeft > 0 && position.isPresent(); ) {
+            Scan scan = new Scan(looksLeft);
+            store.scan(Family.QUEUE_INDEX, position.get(), BEHIND_ALL, scan);
+            scan.earlier.forEach(look -> look.removeKeys(batch));
+            scan.visit.removeKeys(batch);
+            looksLeft = scan.visitsLeft;
+            position = scan.visit.next.or(() -> again ? Optional.of(FIRST) : Optional.empty());
+            again &= scan.visit.next.isPresent();
+        }
+    }
+
+    /** Visits several consecutive queues in one scan of the store. */
+    private final class Scan implements BiPredicate<byte[], byte[]> {
+
+        private final List<QueueVisit> earlier = new ArrayList<>();
+        /** The number of queue visits that remain after the current one. */
+        private int visitsLeft;
+
+        private QueueVisit visit = new QueueVisit();
+        private boolean visitEnded;
+        private int skipped;
+
+        Scan(int looks) {
+            this.visitsLeft = looks - 1;
+        }
+
+        @Override
+        public boolean test(byte[] key, byte[] value) {
+            while (visitEnded || !visit.test(key, value)) {
+                visitEnded = true;
+                if (visitsLeft == 0) {
+                    return false;
+                }
+                if (Arrays.compareUnsigned(key, visit.next.orElseThrow()) < 0) {
+                    return ++skipped <= SKIPPED_KEYS_MAX;
+                }
+                earlier.add(visit);
+                visit = new QueueVisit();
+                visitsLeft--;
+                visitEnded = false;
+                skipped = 0;
+            }
+            return true;
+        }
+    }
+
+    /** Collects the trimmed keys of one queue: the first queue that has keys at or after the scan position. */
+    private final class QueueVisit implements BiPredicate<byte[], byte[]> {
+
+        /** The keys of trimmed messages to delete, excluding the newest key seen. */
+        private final List<byte[]> gone = new ArrayList<>();
+
+        private byte @Nullable [] newest;
+        private Optional<byte[]> next = Optional.empty();
+
+        @Override
+        public boolean test(byte[] key, byte[] value) {
+            ByteBuffer place = ByteBuffer.wrap(key);
+            if (newest != null) {
+                if (!Arrays.equals(newest, 0, QUEUE_BYTES, key, 0, QUEUE_BYTES)) {
+                    next = Optional.of(key);
+                    return false;
+                }
+                gone.add(newest);
+            }
+            int topicId = place.getInt(0);
+            if (!trimmed.test(topicId, QueueIndexRow.of(key, value).lastBelow(Long.MAX_VALUE))) {
+                newest = null;
+                next = Optional.of(QueueIndex.key(topicId, place.getInt(Integer.BYTES) + 1, 0));
+                return false;
+            }
+            newest = key;
+            next = gone.size() < KEYS_PER_VISIT ? Optional.empty() : Optional.of(key);
+            return next.isEmpty();
+        }
+
+        void removeKeys(StateStore.Batch batch) {
+            if (gone.size() <= SINGLE_KEYS_MAX) {
+                gone.forEach(key -> batch.delete(Family.QUEUE_INDEX, key));
+            } else {
+                byte[] last = gone.get(gone.size() - 1);
+                batch.deleteRange(Family.QUEUE_INDEX, gone.get(0), last);
+                batch.delete(Family.QUEUE_INDEX, last);
+            }
+        }
+    }
+}

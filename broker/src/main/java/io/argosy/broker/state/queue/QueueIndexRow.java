@@ -1,0 +1,44 @@
+package io.argosy.broker.state.queue;
+
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+
+/**
+ * One row of the queue index: consecutive {@link MessageRun}s of one queue. The key holds the base offset of the first
+ * run, and the value holds the encoded runs back to back. Below feature level 14, a row has exactly one run.
+ */
+@SuppressWarnings("ArrayRecordComponent") // never changed or compared
+record QueueIndexRow(long baseOffset, byte[] value) {
+
+    static QueueIndexRow of(byte[] key, byte[] value) {
+        return new QueueIndexRow(ByteBuffer.wrap(key).getLong(2 * Integer.BYTES), value);
+    }
+
+    /** Returns the row's message runs in ascending order; never empty. */
+    List<MessageRun> runs() {
+        List<MessageRun> runs = new ArrayList<>();
+        long offset = baseOffset;
+        int position = 0;
+        do {
+            int end = position + MessageRun.encodedBytes(value, position);
+            boolean isOnly = position == 0 && end == value.length;
+            MessageRun run = MessageRun.decode(offset, isOnly ? value : Arrays.copyOfRange(value, position, end));
+            runs.add(run);
+            offset = run.endOffset();
+            position = end;
+        } while (position < value.length);
+        return runs;
+    }
+
+    /** Returns the last run that starts below the offset, which must be above the row's base offset. */
+    MessageRun lastBelow(long offset) {
+        List<MessageRun> runs = runs();
+        int last = runs.size() - 1;
+        while (runs.get(last).baseOffset() >= offset) {
+            last--;
+        }
+        return runs.get(last);
+    }
+}

@@ -1,0 +1,317 @@
+package io.argosy.broker.state.queue;
+
+import io.argosy.broker.state.store.PendingWrites;
+import io.argosy.broker.state.store.StateStore;
+import io.argosy.broker.state.store.StateStore.Family;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.IntPredicate;
+
+/**
+ * A write-behind buffer for the queue index, which saves most store writes when many queues receive small batches. The
+ * newest row of a queue stays <i>open</i> in memory and collects runs. It is written to the store when it is full,
+ * when the queue receives an unbuffered run, or when the buffer is full.
+ *
+ * <p>A journal in the store makes open rows as durable as the rest of the state. It has one row per multi-queue entry,
+ * and one per open row that another entry closes. An entry's journal rows are deleted after all index rows that the
+ * entry opened are written. The buffer depends only on the log, so it is the same on all replicas and after a restart.
+ *
+ * <p>{@link Family#QUEUE_INDEX}, big endian: -1 (4), log index (8), topic id (4), queue id of the first record (4) to
+ * records. A record is a queue id (4) and a type (1). {@link #OPEN} is followed by the base offset (8) and an encoded
+ * {@link MessageRun}, {@link #APPEND} by an encoded run, and {@link #CLOSE} by nothing.
+ *
+ * <p>Any thread may call {@link #openRow}; everything else runs on the applier thread.
+ */
+final class QueueIndexWriteBuffer {
+
+    /**
+     * The size limits of the write-behind buffer.
+     *
+     * @param rowBytes the size at which an open row is written to the store
+     * @param journalBytes the maximum journal size, which bounds memory use and the work of a restart
+     * @param openRows the maximum number of open rows, which bounds memory use when very many queues receive messages
+     */
+    record Limits(int rowBytes, long journalBytes, int openRows) {
+        /** The default limits: 23 message runs per row, and about 600,000 in total. */
+        static final Limits DEFAULT = new Limits(512, 16 << 20, 1 << 17);
+    }
+
+    private static final byte OPEN = 1;
+    private static final byte APPEND = 2;
+    private static final byte CLOSE = 3;
+
+    private static final int RECORD_HEAD_BYTES = Integer.BYTES + 1 + Long.BYTES;
+    private static final int KEY_BYTES = 20;
+    private static final int LOG_INDEX_AT = 4;
+    private static final int TOPIC_ID_AT = 12;
+
+    /** The open index row of a queue. Message runs are appended in place, so that they create no long-lived garbage. */
+    private static final class OpenRow {
+        private static final byte[] NONE = {};
+
+        final int topicId;
+        final int queueId;
+
+        // The row as of the last sequenced entry. The length is 0 if no row is open.
+        long baseOffset;
+        byte[] bytes = NONE;
+        int length;
+
+        // The row as readers see it, guarded by this. It changes only after the closed rows are in the store.
+        private long visibleBaseOffset;
+        private byte[] visibleBytes = NONE;
+        private int visibleLength;
+
+        OpenRow(int topicId, int queueId) {
+            this.topicId = topicId;
+            this.queueId = queueId;
+        }
+
+        boolean isOpen() {
+            return length > 0;
+        }
+
+        void add(byte[] run) {
+            if (bytes.length - length < run.length) {
+                bytes = Arrays.copyOf(bytes, Math.max(length + run.length, 3 * length));
+            }
+            System.arraycopy(run, 0, bytes, length, run.length);
+            length += run.length;
+        }
+
+        /** Drops the array instead of reusing it, because readers may still reference it. */
+        void clear() {
+            bytes = NONE;
+            length = 0;
+        }
+
+        synchronized void publish() {
+            visibleBaseOffset = baseOffset;
+            visibleLength = length;
+            if (visibleBytes != bytes) { // Writing a reference makes the garbage collector rescan this object.
+                visibleBytes = bytes;
+            }
+        }
+
+        synchronized Optional<QueueIndexRow> visible() {
+            return visibleLength == 0
+                    ? Optional.empty()
+                    : Optional.of(new QueueIndexRow(visibleBaseOffset, Arrays.copyOf(visibleBytes, visibleLength)));
+        }
+    }
+
+    private record OpenedRow(OpenRow queue, long baseOffset) {}
+
+    @SuppressWarnings("ArrayRecordComponent") // never compared
+    private record JournalRow(byte[] key, int sizeBytes, List<OpenedRow> opened) {
+        long logIndex() {
+            return ByteBuffer.wrap(key).getLong(LOG_INDEX_AT);
+        }
+    }
+
+    private final Limits limits;
+    private final PendingWrites writes;
+    private final Map<Long, OpenRow> queues = new ConcurrentHashMap<>();
+    private final List<OpenRow> changed = new ArrayList<>();
+    private final Deque<JournalRow> journal = new ArrayDeque<>();
+    private long journalBytes;
+    private int openRows;
+
+    // The journal row of the current entry.
+    private ByteBuffer records = ByteBuffer.allocate(1024);
+    private final List<OpenedRow> opened = new ArrayList<>();
+
+    /**
+     * Loads the open rows from the journal.
+     *
+     * @param topicExists journal rows of deleted topics stay in the store until they are the oldest
+     * @param writes collects the changes to the store
+     */
+    QueueIndexWriteBuffer(StateStore store, IntPredicate topicExists, Limits limits, PendingWrites writes) {
+        this.limits = limits;
+        this.writes = writes;
+        store.scan(Family.QUEUE_INDEX, key(0, 0, 0), key(Long.MAX_VALUE, 0, 0), (key, value) -> {
+            int topicId = ByteBuffer.wrap(key).getInt(TOPIC_ID_AT);
+            if (topicExists.test(topicId)) {
+                replay(topicId, value);
+            }
+            addToJournal(key, value.length);
+            publish();
+            return true;
+        });
+    }
+
+    private void replay(int topicId, byte[] value) {
+        ByteBuffer rest = ByteBuffer.wrap(value);
+        while (rest.hasRemaining()) {
+            OpenRow queue = queue(topicId, rest.getInt());
+            byte type = rest.get();
+            if (type == OPEN) {
+                drop(queue);
+                open(queue, rest.getLong(), nextRun(value, rest));
+            } else if (type == APPEND) {
+                byte[] run = nextRun(value, rest);
+                // If no row is open, its OPEN record was evicted, so the store already has the row with this run.
+                if (queue.isOpen()) {
+                    queue.add(run);
+                }
+                changed.add(queue);
+            } else if (type == CLOSE) {
+                drop(queue);
+            } else {
+                throw new IllegalStateException("the journal of the queue index has a record of unknown type " + type);
+            }
+        }
+    }
+
+    private static byte[] nextRun(byte[] value, ByteBuffer rest) {
+        byte[] run = new byte[MessageRun.encodedBytes(value, rest.position())];
+        rest.get(run);
+        return run;
+    }
+
+    /** Returns the newest index row of the queue if it is still buffered. All earlier rows are in the store. */
+    Optional<QueueIndexRow> openRow(int topicId, int queueId) {
+        OpenRow queue = queues.get(id(topicId, queueId));
+        return queue == null ? Optional.empty() : queue.visible();
+    }
+
+    /** Buffers an encoded run. All runs until the next {@link #endEntry} must belong to one topic. */
+    void append(int topicId, int queueId, long baseOffset, byte[] run) {
+        OpenRow queue = queue(topicId, queueId);
+        if (queue.isOpen() && queue.length + run.length <= limits.rowBytes) {
+            record(queueId, APPEND, run.length).put(run);
+            queue.add(run);
+            changed.add(queue);
+        } else {
+            write(queue);
+            record(queueId, OPEN, run.length).putLong(baseOffset).put(run);
+            open(queue, baseOffset, run);
+        }
+    }
+
+    /** Writes the open row of the queue, if there is one, because the entry adds an unbuffered row after it. */
+    void close(int topicId, int queueId, long logIndex) {
+        OpenRow queue = queues.get(id(topicId, queueId));
+        if (queue != null && queue.isOpen()) {
+            write(queue);
+            record(queueId, CLOSE, 0);
+            endEntry(topicId, logIndex);
+        }
+    }
+
+    /** Writes the entry's journal row, then flushes the oldest open rows until the buffer is within its limits. */
+    void endEntry(int topicId, long logIndex) {
+        if (records.position() == 0) {
+            return;
+        }
+        byte[] key = key(logIndex, topicId, records.getInt(0));
+        writes.put(key, Arrays.copyOf(records.array(), records.position()));
+        addToJournal(key, records.position());
+        records.clear();
+        while (journalBytes > limits.journalBytes || openRows > limits.openRows) {
+            evictOldestEntry();
+        }
+    }
+
+    /** Evicts all journal rows of an entry together, because a restart loads them in key order, not in write order. */
+    private void evictOldestEntry() {
+        long logIndex = journal.element().logIndex();
+        while (!journal.isEmpty() && journal.element().logIndex() == logIndex) {
+            JournalRow oldest = journal.remove();
+            for (OpenedRow first : oldest.opened) {
+                if (first.queue.baseOffset == first.baseOffset) {
+                    write(first.queue);
+                }
+            }
+            writes.delete(oldest.key);
+            journalBytes -= KEY_BYTES + oldest.sizeBytes;
+        }
+    }
+
+    void topicDeleted(int topicId) {
+        for (OpenRow queue : queues.values()) {
+            if (queue.topicId == topicId) {
+                drop(queue);
+            }
+        }
+    }
+
+    /** Makes all changes visible to readers. All writes must already be in the store. */
+    void publish() {
+        for (OpenRow queue : changed) {
+            queue.publish();
+            if (!queue.isOpen()) {
+                queues.remove(id(queue.topicId, queue.queueId));
+            }
+        }
+        changed.clear();
+    }
+
+    private OpenRow queue(int topicId, int queueId) {
+        Long id = id(topicId, queueId);
+        OpenRow queue = queues.get(id);
+        if (queue == null) {
+            queue = new OpenRow(topicId, queueId);
+            queues.put(id, queue);
+        }
+        return queue;
+    }
+
+    private void open(OpenRow queue, long baseOffset, byte[] run) {
+        queue.baseOffset = baseOffset;
+        queue.add(run);
+        openRows++;
+        changed.add(queue);
+        opened.add(new OpenedRow(queue, baseOffset));
+    }
+
+    /** Writes and drops the open row, if there is one. */
+    private void write(OpenRow queue) {
+        if (queue.isOpen()) {
+            byte[] key = QueueIndex.key(queue.topicId, queue.queueId, queue.baseOffset);
+            writes.put(key, Arrays.copyOf(queue.bytes, queue.length));
+            drop(queue);
+        }
+    }
+
+    private void drop(OpenRow queue) {
+        openRows -= queue.isOpen() ? 1 : 0;
+        queue.clear();
+        changed.add(queue);
+    }
+
+    private ByteBuffer record(int queueId, byte type, int runBytes) {
+        if (records.remaining() < RECORD_HEAD_BYTES + runBytes) {
+            records = ByteBuffer.allocate(2 * records.capacity() + runBytes).put(records.flip());
+        }
+        return records.putInt(queueId).put(type);
+    }
+
+    private void addToJournal(byte[] key, int sizeBytes) {
+        journal.add(new JournalRow(key, sizeBytes, List.copyOf(opened)));
+        journalBytes += KEY_BYTES + sizeBytes;
+        opened.clear();
+    }
+
+    /** The odd factor keeps ids distinct, and spreads the hash codes of equal queue ids in different topics. */
+    private static Long id(int topicId, int queueId) {
+        return (topicId * 0x9e3779b1L) << 32 | queueId;
+    }
+
+    private static byte[] key(long logIndex, int topicId, int queueId) {
+        return ByteBuffer.allocate(KEY_BYTES)
+                .putInt(-1)
+                .putLong(logIndex)
+                .putInt(topicId)
+                .putInt(queueId)
+                .array();
+    }
+}

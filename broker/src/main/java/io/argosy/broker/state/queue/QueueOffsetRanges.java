@@ -1,0 +1,16 @@
+package io.argosy.broker.state.queue;
+
+/**
+ * Provides the current range of readable offsets of each queue. Any thread may call it, and a call may read the store.
+ */
+public interface QueueOffsetRanges {
+
+    /**
+     * Returns the lowest readable offset. It equals {@link #maxOffset} for an empty queue, and is 0 for an unknown
+     * queue.
+     */
+    long minOffset(int topicId, int queueId);
+
+    /** Returns the offset after the last readable message; 0 for an unknown queue. */
+    long maxOffset(int topicId, int queueId);
+}

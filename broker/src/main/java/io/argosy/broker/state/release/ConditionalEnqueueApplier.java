@@ -1,0 +1,144 @@
+package io.argosy.broker.state.release;
+
+import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.ConditionalEnqueue;
+import io.argosy.broker.state.command.PublishBatch;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.feature.FeatureLevel;
+import io.argosy.broker.state.group.ConsumerGroupTable;
+import io.argosy.broker.state.pending.PendingMessageTable;
+import io.argosy.broker.state.queue.PublishApplier;
+import io.argosy.broker.state.queue.PublishApplier.MessageLocation;
+import io.argosy.broker.state.queue.QueueIndex;
+import io.argosy.broker.state.queue.TagHashes;
+import io.argosy.broker.state.store.CommandApplier;
+import io.argosy.broker.state.store.StateStore;
+import io.argosy.broker.state.topic.TopicTable;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.raft.LogEntry;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Applies RELEASE entries: if the command's precondition still holds, enqueues its messages and atomically applies the
+ * accompanying state change.
+ */
+public record ConditionalEnqueueApplier(
+        TopicTable topics,
+        QueueIndex queues,
+        ConsumerGroupTable progress,
+        PendingMessageTable pending,
+        PublishApplier published,
+        FeatureLevel features)
+        implements CommandApplier {
+
+    /** The result of applying a RELEASE entry. */
+    public enum Outcome {
+        DONE,
+        /** The precondition no longer holds, because another entry came first or this entry is a duplicate. */
+        NO_CAUSE,
+        NO_SUCH_QUEUE,
+        /** An atomic send was not applied, because only some of its messages were duplicates. */
+        SOME_STORED
+    }
+
+    /**
+     * The result of an atomic send.
+     *
+     * @param slots the location of each message, whether stored now or earlier; empty unless the outcome is DONE
+     */
+    public record AtomicSendResult(Outcome outcome, List<MessageLocation> slots) {}
+
+    @Override
+    public Set<Command.Kind> kinds() {
+        return Set.of(Command.Kind.RELEASE);
+    }
+
+    @Override
+    public void reload(StateStore store) {}
+
+    @Override
+    public Object sequence(LogEntry entry, ByteBuffer payload, long entryTimeMillis) {
+        ConditionalEnqueue release = ConditionalEnqueue.decode(payload);
+        PublishBatch batch = release.messages();
+        if (release.cause() instanceof ConditionalEnqueue.AtomicSend together) {
+            return atomicSend(together, batch, entry.index(), entryTimeMillis);
+        }
+        Optional<TopicView> topic = topics.stored(batch.topicId()).filter(found -> found.hasQueue(batch.queueId()));
+        if (release.cause() instanceof ConditionalEnqueue.PendingDue due) {
+            return deliver(due, batch, topic, entry.index(), entryTimeMillis);
+        }
+        // Reject a deleted target topic: the source message would be acknowledged, and its copy lost with the topic.
+        if (topic.isEmpty() || topic.get().isDeleted()) {
+            return Outcome.NO_SUCH_QUEUE;
+        }
+        if (!progress.ackLeased(release.cause().movedMessage().orElseThrow(), entryTimeMillis)) {
+            return Outcome.NO_CAUSE;
+        }
+        append(topic.get(), batch, 0, batch.count(), entry.index(), entryTimeMillis);
+        return Outcome.DONE;
+    }
+
+    /** Applies an atomic send. All checks run before any state changes, so it takes effect entirely or not at all. */
+    private AtomicSendResult atomicSend(
+            ConditionalEnqueue.AtomicSend together, PublishBatch batch, long logIndex, long entryTimeMillis) {
+        List<MessageLocation> before = published.findStored(batch, together.targets(), entryTimeMillis);
+        if (before.size() == batch.count()) {
+            return new AtomicSendResult(Outcome.DONE, before);
+        }
+        if (!before.isEmpty()) {
+            return new AtomicSendResult(Outcome.SOME_STORED, List.of());
+        }
+        if (!together.targets().stream().allMatch(this::exists)) {
+            return new AtomicSendResult(Outcome.NO_SUCH_QUEUE, List.of());
+        }
+        if (!together.settled().stream().allMatch(progress::hasLease)) {
+            return new AtomicSendResult(Outcome.NO_CAUSE, List.of());
+        }
+        together.settled().forEach(settled -> progress.ackLeased(settled, entryTimeMillis));
+        return new AtomicSendResult(
+                Outcome.DONE, published.storeAtomic(batch, together.targets(), logIndex, entryTimeMillis));
+    }
+
+    private boolean exists(ConditionalEnqueue.QueueTarget place) {
+        return topics.topic(place.topicId())
+                .filter(topic -> topic.hasQueue(place.queueId()))
+                .isPresent();
+    }
+
+    /**
+     * Enqueues the messages that are still pending. Messages for a purged topic are dropped. A soft-deleted topic still
+     * receives them, because it may be restored.
+     */
+    private Outcome deliver(
+            ConditionalEnqueue.PendingDue due,
+            PublishBatch batch,
+            Optional<TopicView> topic,
+            long logIndex,
+            long entryTimeMillis) {
+        int first = 0;
+        for (int i = 0; i <= batch.count(); i++) {
+            if (i == batch.count() || !pending.take(due.tickets().get(i), entryTimeMillis)) {
+                if (topic.isPresent() && i > first) {
+                    append(topic.get(), batch, first, i - first, logIndex, entryTimeMillis);
+                }
+                first = i + 1;
+            }
+        }
+        return topic.isPresent() ? Outcome.DONE : Outcome.NO_SUCH_QUEUE;
+    }
+
+    private void append(
+            TopicView topic, PublishBatch batch, int first, int count, long logIndex, long entryTimeMillis) {
+        // Below this feature level, no replica indexed the message groups of messages that return to their topic, so
+        // they were not ordered.
+        TagHashes groups =
+                topic.isFifo() && features.isOn(Feature.TOGETHER) ? TagHashes.ofGroups(batch) : TagHashes.NONE;
+        queues.append(topic, batch.queueId(), logIndex, first, count, entryTimeMillis, batch::tagHash, groups);
+    }
+
+    @Override
+    public void index(StateStore.Batch batch) {}
+}

@@ -1,0 +1,95 @@
+package io.argosy.broker.state.settings;
+
+import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.ReplaceClusterSettings;
+import io.argosy.broker.state.store.CommandApplier;
+import io.argosy.broker.state.store.StateStore;
+import io.argosy.broker.state.store.StateStore.Family;
+import io.argosy.raft.LogEntry;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
+
+/** This broker group's latest copy of the cluster-wide settings. The applier thread writes; any thread may read. */
+public final class ClusterSettingsApplier implements CommandApplier {
+
+    /** The result of applying a REPLACE_SETTINGS command. */
+    public enum Outcome {
+        TAKEN,
+        /** The broker group has newer settings, or the change was based on another version. */
+        OUTDATED
+    }
+
+    private static final byte[] KEY = "settings".getBytes(StandardCharsets.US_ASCII);
+
+    private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
+    private volatile Optional<ReplaceClusterSettings> current = Optional.empty();
+    private boolean changed;
+    private boolean notifyPending;
+
+    /** Loads the persisted state from the store. */
+    public ClusterSettingsApplier(StateStore store) {
+        reload(store);
+    }
+
+    @Override
+    public void reload(StateStore store) {
+        current = store.get(Family.META, KEY).map(bytes -> ReplaceClusterSettings.decode(ByteBuffer.wrap(bytes)));
+        changed = false;
+        notifyListeners();
+    }
+
+    /** Returns the current cluster-wide settings; empty if none were ever set. */
+    public Optional<ReplaceClusterSettings> current() {
+        return current;
+    }
+
+    /** Registers an action that runs on the applier thread after each change. */
+    public void onChange(Runnable action) {
+        listeners.add(action);
+    }
+
+    @Override
+    public Set<Command.Kind> kinds() {
+        return Set.of(Command.Kind.REPLACE_SETTINGS);
+    }
+
+    @Override
+    public Object sequence(LogEntry entry, ByteBuffer payload, long entryTimeMillis) {
+        ReplaceClusterSettings next = ReplaceClusterSettings.decode(payload);
+        long known = current.map(settings -> settings.version().version()).orElse(0L);
+        if ((next.baseVersion() != ReplaceClusterSettings.COPY && next.baseVersion() != known)
+                || (current.isPresent()
+                        && !next.version().isNewerThan(current.get().version()))) {
+            return Outcome.OUTDATED;
+        }
+        current = Optional.of(next);
+        changed = true;
+        return Outcome.TAKEN;
+    }
+
+    @Override
+    public void index(StateStore.Batch batch) {
+        if (changed) {
+            changed = false;
+            notifyPending = true;
+            current.ifPresent(
+                    settings -> batch.put(Family.META, KEY, settings.encode().array()));
+        }
+    }
+
+    @Override
+    public void visible() {
+        if (notifyPending) {
+            notifyPending = false;
+            notifyListeners();
+        }
+    }
+
+    private void notifyListeners() {
+        listeners.forEach(Runnable::run);
+    }
+}

@@ -1,0 +1,75 @@
+package io.argosy.broker.state.store;
+
+import io.argosy.raft.StateMachine.NoSpaceException;
+import io.argosy.raft.storage.FileSystemDisk;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.rocksdb.NativeLibraryLoader;
+import org.rocksdb.RocksDB;
+
+/**
+ * Unpacks and loads RocksDB's native library. It prefers a directory next to the store, and falls back to the temporary
+ * directory if that disk is full or mounted {@code noexec}.
+ */
+final class RocksLibraryLoader {
+
+    private final List<String> reasons = new ArrayList<>();
+    private boolean diskFull;
+
+    private RocksLibraryLoader() {}
+
+    /**
+     * Loads the library, unless it is already loaded.
+     *
+     * @throws NoSpaceException if both directories are unusable and at least one is on a full disk
+     * @throws UnsatisfiedLinkError if both directories are unusable for other reasons; the message gives the causes and
+     *     the fix
+     */
+    static void load(Path besideStore) {
+        RocksLibraryLoader library = new RocksLibraryLoader();
+        if (!library.loadFrom(besideStore) && !library.loadFromTempDir()) {
+            library.fail();
+        }
+        RocksDB.loadLibrary();
+    }
+
+    private boolean loadFrom(Path folder) {
+        try {
+            Files.createDirectories(folder);
+            NativeLibraryLoader.getInstance().loadLibrary(folder.toString());
+            return true;
+        } catch (IOException e) {
+            diskFull |= FileSystemDisk.isFull(e, folder);
+            reasons.add("from " + folder + " (" + e.getMessage() + ")");
+        } catch (UnsatisfiedLinkError e) {
+            reasons.add("from " + folder + " (" + e.getMessage() + ")");
+        }
+        return false;
+    }
+
+    private boolean loadFromTempDir() {
+        try {
+            Path folder = Files.createTempDirectory("argosy-native-");
+            boolean loaded = loadFrom(folder);
+            // Delete the file now: it is not needed once loaded, and would be left behind if the process were killed.
+            StateDirectory.deleteAll(folder);
+            return loaded;
+        } catch (IOException e) {
+            reasons.add("from " + System.getProperty("java.io.tmpdir") + " (" + e.getMessage() + ")");
+            return false;
+        }
+    }
+
+    private void fail() {
+        String message = "cannot load the native library of the state store, neither " + String.join(", nor ", reasons)
+                + ". One of these directories needs 20 MB of free space and a mount without noexec; use"
+                + " -Djava.io.tmpdir=DIR to choose another temporary directory";
+        if (diskFull) {
+            throw new NoSpaceException(message);
+        }
+        throw new UnsatisfiedLinkError(message);
+    }
+}

@@ -1,0 +1,21 @@
+package io.argosy.broker.state.store;
+
+import java.nio.charset.StandardCharsets;
+
+/**
+ * The layout version of the state. Before it changes anything, a broker checks this number to tell whether it can open
+ * a state directory or snapshot. It is stored in {@link StateStore.Family#META} as four bytes, big endian; absent means
+ * 1.
+ */
+public final class StateLayoutVersion {
+
+    /** The highest layout version that this broker can open. It can also open all lower versions. */
+    public static final int SUPPORTED = 14;
+
+    private StateLayoutVersion() {}
+
+    /** Returns the key under which the layout version is stored. */
+    public static byte[] key() {
+        return "layout".getBytes(StandardCharsets.US_ASCII);
+    }
+}

@@ -1,0 +1,24 @@
+package io.argosy.broker.state.topic;
+
+/** The result of applying a command that creates, alters or deletes a topic. */
+public sealed interface TopicCommandOutcome {
+
+    record Created(TopicView topic) implements TopicCommandOutcome {}
+
+    /** Nothing changed, because a topic with this name already exists. */
+    record Exists(TopicView topic) implements TopicCommandOutcome {}
+
+    /**
+     * Nothing changed, because the broker group would exceed {@link TopicTable#GROUP_QUEUES_MAX} queues or has been
+     * removed.
+     */
+    record TooManyQueues() implements TopicCommandOutcome {}
+
+    /** The settings command was applied, and {@code topic} has the resulting settings. */
+    record Altered(TopicView topic) implements TopicCommandOutcome {}
+
+    record Deleted(TopicView topic) implements TopicCommandOutcome {}
+
+    /** Nothing changed, because the topic does not exist. */
+    record Missing(String name) implements TopicCommandOutcome {}
+}

@@ -1,0 +1,110 @@
+package io.argosy.broker.leader.access;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.proto.v1.ChangeNote;
+import io.argosy.proto.v1.NoteKind;
+import io.argosy.proto.v1.PassedOnBy;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class AccessAuditorTest {
+
+    private Instant now = Instant.parse("2026-01-31T12:00:00Z");
+    private final List<ChangeNote> notes = new ArrayList<>();
+    private final AccessAuditor noticed = new AccessAuditor(() -> now);
+
+    AccessAuditorTest() {
+        noticed.setSink(notes::add);
+    }
+
+    private static PassedOnBy operator(String user) {
+        return PassedOnBy.newBuilder().setUser(user).setAddress("10.0.0.1:4711").build();
+    }
+
+    private List<String> texts() {
+        List<String> texts = notes.stream()
+                .map(note -> (note.getBy().getUser() + " " + note.getAction() + " " + note.getResource()).strip())
+                .toList();
+        notes.clear();
+        return texts;
+    }
+
+    @Test
+    void whoReadsATopicIsNotedOnceAnHour() {
+        noticed.read(operator("anna"), "orders");
+        noticed.read(operator("anna"), "orders");
+        noticed.read(operator("bob"), "orders");
+        noticed.read(operator(""), "orders");
+        noticed.read(operator("anna"), "salaries");
+        assertThat(texts())
+                .containsExactly(
+                        "anna read messages topic:orders",
+                        "bob read messages topic:orders",
+                        "read messages topic:orders",
+                        "anna read messages topic:salaries");
+
+        now = now.plus(Duration.ofMinutes(59));
+        noticed.read(operator("anna"), "orders");
+        assertThat(texts()).isEmpty();
+        now = now.plus(Duration.ofMinutes(1));
+        noticed.read(operator("anna"), "orders");
+        assertThat(texts()).containsExactly("anna read messages topic:orders");
+    }
+
+    @Test
+    void whatIsRefusedHasTheCommandAndTheReason() {
+        noticed.denied(operator("anna"), "ListChanges", "", "lacks the right");
+
+        assertThat(notes).singleElement().satisfies(note -> {
+            assertThat(note.getKind()).isEqualTo(NoteKind.NOTE_KIND_REFUSED);
+            assertThat(note.getAction()).isEqualTo("list changes");
+            assertThat(note.getDetails()).isEqualTo("lacks the right");
+        });
+    }
+
+    @Test
+    void whatIsRefusedIsNotedForEachResource() {
+        for (String topic : List.of("a", "b", "a")) {
+            noticed.denied(operator("anna"), "AlterTopic", "topic:" + topic, "no");
+            noticed.denied(operator("anna"), "DeleteTopic", "topic:" + topic, "no");
+        }
+        assertThat(texts())
+                .containsExactly(
+                        "anna alter topic topic:a",
+                        "anna delete topic topic:a",
+                        "anna alter topic topic:b",
+                        "anna delete topic topic:b");
+
+        for (int i = 0; i < 5 * AccessAuditor.MAX; i++) {
+            noticed.denied(operator("anna"), "AlterTopic", "topic:" + i, "no");
+        }
+        assertThat(notes).hasSize(AccessAuditor.MAX_OF_ONE - 4);
+    }
+
+    @Test
+    void strangersFillNothing() {
+        for (int i = 0; i < 5 * AccessAuditor.MAX; i++) {
+            noticed.failedLogin("10.0.0.1:" + i, "user-" + i, "no");
+        }
+        assertThat(notes).hasSize(AccessAuditor.MAX_OF_ONE);
+        assertThat(notes.get(AccessAuditor.MAX_OF_ONE - 1).getDetails()).contains("more of this is not noted");
+
+        for (int i = 0; i < 5 * AccessAuditor.MAX; i++) {
+            noticed.failedLogin("10.0." + i + ".1:4711", "x".repeat(1000), "no");
+        }
+        assertThat(notes).hasSize(AccessAuditor.MAX + 1).allMatch(note -> note.getSerializedSize() < 300);
+        assertThat(notes.get(AccessAuditor.MAX).getAction())
+                .as("that some are left out is noted itself")
+                .isEqualTo("leave out notes");
+        noticed.read(operator("anna"), "orders");
+        assertThat(notes).hasSize(AccessAuditor.MAX + 2);
+
+        now = now.plus(Duration.ofHours(1));
+        noticed.failedLogin("10.0.0.9:1", "anna", "no");
+        assertThat(notes.get(AccessAuditor.MAX + 2).getAction()).isEqualTo("log in");
+    }
+}

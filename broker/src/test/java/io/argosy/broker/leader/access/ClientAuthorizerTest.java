@@ -1,0 +1,106 @@
+package io.argosy.broker.leader.access;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.argosy.broker.state.command.ReplaceClusterSettings;
+import io.argosy.broker.state.command.SettingsVersion;
+import io.argosy.broker.state.settings.ClusterSettingsApplier;
+import io.argosy.broker.state.store.InMemoryStateStore;
+import io.argosy.proto.v1.AccessMode;
+import io.argosy.proto.v1.ClusterSettings;
+import io.argosy.proto.v1.User;
+import io.argosy.raft.EntryType;
+import io.argosy.raft.LogEntry;
+import io.argosy.wire.access.AuthenticationResult;
+import io.argosy.wire.access.UserSecretCipher;
+import io.argosy.wire.auth.ClusterSecret;
+import io.argosy.wire.protocol.ClientHeaders;
+import io.grpc.Metadata;
+import java.nio.ByteBuffer;
+import java.security.GeneralSecurityException;
+import java.security.SecureRandom;
+import java.time.InstantSource;
+import java.util.Base64;
+import java.util.HexFormat;
+import java.util.UUID;
+import javax.crypto.Mac;
+import javax.crypto.spec.SecretKeySpec;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+class ClientAuthorizerTest {
+
+    private static final ClusterSecret CLUSTER = ClusterSecret.of("0123456789abcdef".getBytes(UTF_8));
+    private static final String SECRET = "s3cret";
+    private static final String SIGNED = "20260131T120000Z";
+
+    private static ClientAuthorizer inMode(AccessMode mode) {
+        SecureRandom random = new SecureRandom();
+        UserSecretCipher keeper = UserSecretCipher.fresh(random);
+        ClusterSettings content = ClusterSettings.newBuilder()
+                .setAccess(mode)
+                .addAllLockedKeys(keeper.wrappedWith(CLUSTER, random))
+                .addUsers(User.newBuilder().setName("shop").addSecrets(keeper.encrypt(SECRET.getBytes(UTF_8), random)))
+                .build();
+        ByteBuffer payload = new ReplaceClusterSettings(
+                        1, 0, new SettingsVersion(new UUID(1, 1), 1, "g1", 1), ByteBuffer.wrap(content.toByteArray()))
+                .encode();
+        ClusterSettingsApplier settings = new ClusterSettingsApplier(new InMemoryStateStore());
+        settings.sequence(LogEntry.of(1, 1, EntryType.COMMAND, payload), payload, 1);
+        ClientAuthorizer rights = new ClientAuthorizer(CLUSTER, InstantSource.system());
+        rights.follow(settings);
+        return rights;
+    }
+
+    private static byte[] signature(String secret) throws GeneralSecurityException {
+        Mac mac = Mac.getInstance("HmacSHA1");
+        mac.init(new SecretKeySpec(secret.getBytes(UTF_8), "HmacSHA1"));
+        return mac.doFinal(SIGNED.getBytes(UTF_8));
+    }
+
+    private static AuthenticationResult official(ClientAuthorizer rights, String secret)
+            throws GeneralSecurityException {
+        Metadata headers = new Metadata();
+        headers.put(Metadata.Key.of("x-mq-date-time", Metadata.ASCII_STRING_MARSHALLER), SIGNED);
+        headers.put(
+                Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER),
+                "MQv2-HMAC-SHA1 Credential=shop, Signature=" + HexFormat.of().formatHex(signature(secret)));
+        return rights.identify(ClientHeaders.of(headers));
+    }
+
+    private static AuthenticationResult classic(ClientAuthorizer rights, String secret, boolean operator)
+            throws GeneralSecurityException {
+        return rights.identify(
+                "shop",
+                ByteString.copyFromUtf8(SIGNED),
+                Base64.getEncoder().encodeToString(signature(secret)),
+                operator);
+    }
+
+    /** A call that waits for messages is judged again when one comes, and access control may be on by then. */
+    @Test
+    void aValidKeyNamesItsUserWhileAccessControlIsOff() throws Exception {
+        ClientAuthorizer rights = inMode(AccessMode.ACCESS_MODE_OFF);
+
+        assertThat(official(rights, SECRET).user()).isEqualTo("shop");
+        assertThat(classic(rights, SECRET, false).user()).isEqualTo("shop");
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"ACCESS_MODE_OFF", "ACCESS_MODE_LOG"})
+    void aWrongKeyStopsNoClassicClientButAnOperator(AccessMode mode) throws Exception {
+        ClientAuthorizer rights = inMode(mode);
+
+        assertThat(classic(rights, "wrong", false)).isEqualTo(AuthenticationResult.NONE);
+        assertThat(classic(rights, "wrong", true).isUnknownKey()).isTrue();
+    }
+
+    @Test
+    void aWrongKeyOfAClassicClientIsNamedOnceAccessControlIsOn() throws Exception {
+        assertThat(classic(inMode(AccessMode.ACCESS_MODE_ON), "wrong", false).isUnknownKey())
+                .isTrue();
+    }
+}

@@ -1,0 +1,114 @@
+package io.argosy.broker.leader.access;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.broker.api.Caller;
+import io.argosy.proto.v1.AccessMode;
+import io.argosy.proto.v1.ClusterSettings;
+import io.argosy.proto.v1.Grant;
+import io.argosy.proto.v1.GrantedAction;
+import io.argosy.proto.v1.User;
+import io.argosy.wire.access.AccessPermission;
+import io.argosy.wire.access.AccessPermission.Action;
+import io.argosy.wire.access.AccessPermission.Resource;
+import io.argosy.wire.access.AccessTable;
+import io.argosy.wire.access.AuthenticationResult;
+import java.time.InstantSource;
+import org.junit.jupiter.api.Test;
+
+class MissingPermissionTrackerTest {
+
+    private static final int ROOM = MissingPermissionTracker.MAX;
+
+    private record Client(String clientId, AuthenticationResult identity, String address) implements Caller {}
+
+    private final MissingPermissionTracker missing = new MissingPermissionTracker(InstantSource.system());
+
+    private void use(String group) {
+        missing.add(
+                new Client("client", AuthenticationResult.NONE, "127.0.0.1:4711"),
+                AccessPermission.to(Action.SUBSCRIBE, Resource.GROUP, group));
+    }
+
+    @Test
+    void thatSomeWereLeftOutIsKnownUntilTheCountBeginsAgain() {
+        for (int i = 0; i < ROOM; i++) {
+            use("random-" + i);
+        }
+        use("random-0");
+        assertThat(missing.isIncomplete()).isFalse();
+
+        use("billing");
+
+        assertThat(missing.isIncomplete()).isTrue();
+        assertThat(missing.list()).hasSize(ROOM);
+        missing.reset();
+        assertThat(missing.isIncomplete()).isFalse();
+        use("billing");
+        assertThat(missing.list()).hasSize(1);
+    }
+
+    private void useKey(String user, String address, String group) {
+        missing.add(
+                new Client(
+                        "client",
+                        new AuthenticationResult("", "there is no user '" + user + "' with this secret"),
+                        address),
+                AccessPermission.to(Action.SUBSCRIBE, Resource.GROUP, group));
+    }
+
+    @Test
+    void keysThatAnybodyCanMakeUpAreOneEntryForEachAddress() {
+        for (int i = 0; i < 2 * ROOM; i++) {
+            useKey("user-" + i, "10.0.0.1:" + i, "group-" + i);
+        }
+        useKey("one", "10.0.0.2:4711", "billing");
+
+        assertThat(missing.list()).hasSize(2);
+        assertThat(missing.list().get(0).times()).isEqualTo(2 * ROOM);
+        assertThat(missing.list().get(0).identity().problem()).contains("user-" + (2 * ROOM - 1));
+        assertThat(missing.isIncomplete()).isFalse();
+
+        for (int i = 0; i < 2 * MissingPermissionTracker.ADDRESSES_MAX; i++) {
+            useKey("one", "10.0." + i + ".1:4711", "billing");
+        }
+        assertThat(missing.list()).hasSize(MissingPermissionTracker.ADDRESSES_MAX);
+        assertThat(missing.isIncomplete()).isFalse();
+    }
+
+    /** Operators copy the commands: two of them would grant too much. */
+    @Test
+    void aClientThatAskedWhereATopicIsIsOneEntryUntilItHasAnyRightThere() {
+        Client shop = new Client("client", new AuthenticationResult("shop", ""), "10.0.0.1:1");
+        ClusterSettings without = ClusterSettings.newBuilder()
+                .setAccess(AccessMode.ACCESS_MODE_ON)
+                .addUsers(User.newBuilder().setName("shop"))
+                .build();
+        missing.setTable(AccessTable.ofPermissions(without));
+        missing.addRoute(shop, AccessPermission.to(Action.SUBSCRIBE, Resource.TOPIC, "orders"));
+        assertThat(missing.list())
+                .singleElement()
+                .satisfies(entry -> assertThat(entry.onlyRoute()).isTrue());
+
+        missing.setTable(AccessTable.ofPermissions(without.toBuilder()
+                .addGrants(Grant.newBuilder()
+                        .setUser("shop")
+                        .setAction(GrantedAction.GRANTED_ACTION_PUBLISH)
+                        .setResource("topic:orders"))
+                .build()));
+
+        assertThat(missing.list()).isEmpty();
+    }
+
+    @Test
+    void whatAClientNamesIsCut() {
+        missing.add(
+                new Client("c".repeat(5000), AuthenticationResult.NONE, "127.0.0.1:4711"),
+                AccessPermission.to(Action.SUBSCRIBE, Resource.GROUP, "g".repeat(5000)));
+
+        assertThat(missing.list()).singleElement().satisfies(entry -> {
+            assertThat(entry.clientId()).hasSize(127);
+            assertThat(entry.right().name()).hasSize(127);
+        });
+    }
+}

@@ -1,0 +1,116 @@
+package io.argosy.broker.leader.consume;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.argosy.broker.api.AtomicPublisher.ConsumedMessage;
+import io.argosy.broker.leader.consume.ConsumeService.ResetMode;
+import io.argosy.broker.leader.core.CommandProposer;
+import io.argosy.broker.leader.publish.AtomicAckClaimer.Claim;
+import io.argosy.broker.state.command.ConditionalEnqueue;
+import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.command.PublishBatch;
+import io.argosy.broker.state.command.PublishBatch.ClientHash;
+import io.argosy.broker.state.release.ConditionalEnqueueApplier.AtomicSendResult;
+import io.argosy.broker.state.release.ConditionalEnqueueApplier.Outcome;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.Message;
+import io.argosy.proto.v2.Resource;
+import io.argosy.proto.v2.SystemProperties;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Messages that are acknowledged together with what is made of them, while others want them as well. */
+class AtomicSendLeaseExtenderTest extends ConsumersOfAGroup {
+
+    @BeforeEach
+    void publishAnOrder() {
+        publish(1);
+        leader.commit(new CreateTopic(loop.millis(), "bills", 1, Duration.ofDays(3)));
+    }
+
+    private Claim.Held claim(Message message) {
+        List<Claim> claims = new ArrayList<>();
+        ConsumedMessage input =
+                new ConsumedMessage("g", "orders", message.getSystemProperties().getReceiptHandle());
+        consuming.inputs().claim(List.of(input), client("grpc-java"), claims::add);
+        loop.settle();
+        return (Claim.Held) claims.get(0);
+    }
+
+    private Outcome store(Claim.Held held, String id) {
+        ByteString bytes = Message.newBuilder()
+                .setTopic(Resource.newBuilder().setName("bills"))
+                .setSystemProperties(SystemProperties.newBuilder().setMessageId(id))
+                .setBody(ByteString.copyFromUtf8("bill"))
+                .build()
+                .toByteString();
+        int topicId = leader.topics.topic("bills").orElseThrow().topicId();
+        PublishBatch batch = new PublishBatch.Builder(topicId, 0, loop.millis(), ClientHash.of("c"), 1, bytes.size())
+                .add(bytes.asReadOnlyByteBuffer(), 0, bytes.size(), 0)
+                .build();
+        ConditionalEnqueue.AtomicSend cause = new ConditionalEnqueue.AtomicSend(
+                List.of(new ConditionalEnqueue.QueueTarget(topicId, 0, 1)), held.leases());
+        return leader.commit(new ConditionalEnqueue(loop.millis(), cause, batch), AtomicSendResult.class)
+                .outcome();
+    }
+
+    @Test
+    void anInputWhoseTimeIsRenewedMeanwhileDoesNotComeAgain() {
+        Message order = receive(false).messages().get(0);
+        Claim.Held held = claim(order);
+
+        assertThat(store(held, "a")).isEqualTo(Outcome.DONE);
+        change(order, 30, "grpc-java");
+        held.settled().run();
+        loop.settle();
+        pass(31);
+
+        assertThat(lag()).isZero();
+        assertThat(receive(false).answered()).isFalse();
+    }
+
+    @Test
+    void anInputThatSomebodyElseHasByNowIsNotSettled() {
+        Message order = receive(false).messages().get(0);
+        pass(11);
+        Message again = receive(false).messages().get(0);
+
+        assertThat(store(claim(order), "a")).isEqualTo(Outcome.NO_CAUSE);
+        assertThat(store(claim(again), "b")).isEqualTo(Outcome.DONE);
+        assertThat(lag()).isZero();
+    }
+
+    @Test
+    void anAtomicSendIsRejectedAfterRedeliveryAlthoughALateAcknowledgementIsAccepted() {
+        ackTimeout(30);
+        Message order = receive(true).messages().get(0);
+        pass(31);
+        assertThat(receive(true).messages()).hasSize(1);
+
+        assertThat(store(claim(order), "a")).isEqualTo(Outcome.NO_CAUSE);
+        assertThat(acknowledge(order)).isEqualTo(Code.OK);
+        assertThat(lag()).isZero();
+    }
+
+    @Test
+    void anInputComesAgainAfterItsGroupWentBack() {
+        Claim.Held held = claim(receive(false).messages().get(0));
+        assertThat(store(held, "a")).isEqualTo(Outcome.DONE);
+        List<CommandProposer.Outcome<?>> answers = new ArrayList<>();
+        consuming.seek("g", 1, ResetMode.SEEK, Map.of(1, 0L), answers::add);
+        loop.settle();
+        assertThat(answers).singleElement().isInstanceOf(CommandProposer.Outcome.Done.class);
+        assertThat(receive(false).messages()).hasSize(1);
+
+        held.settled().run();
+        loop.settle();
+        pass(11);
+
+        assertThat(receive(false).messages()).hasSize(1);
+    }
+}

@@ -1,0 +1,79 @@
+package io.argosy.broker.leader.consume;
+
+import static io.argosy.broker.leader.consume.ConsumingFixture.receive;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
+import io.argosy.broker.leader.leases.ConsumeConfig;
+import io.argosy.proto.v2.Code;
+import org.junit.jupiter.api.Test;
+
+/** Consumers that start before the first message of a topic that it will create. */
+class MissingTopicWaitersTest {
+
+    private final ConsumingFixture f = new ConsumingFixture(ConsumeConfig.DEFAULT.withAutoCreateTopics(true));
+
+    MissingTopicWaitersTest() {
+        f.deleteTopic();
+    }
+
+    @Test
+    void aReceiveWaitsForTheTopicAsForAMessage() {
+        Sink waiting = f.call("c1", receive("g"));
+        assertThat(waiting.answered()).isFalse();
+
+        f.createTopic();
+        f.publish(0, 1);
+
+        assertThat(waiting.ids()).containsExactly("M0-0");
+    }
+
+    @Test
+    void theAnswerAfterThePollingTimeSaysWhatIsMissing() {
+        Sink waiting = f.call("c1", receive("g"));
+
+        f.pass(5100);
+
+        assertThat(waiting.receiveCode()).isEqualTo(Code.MESSAGE_NOT_FOUND);
+        assertThat(waiting.receiveText()).contains("there is no topic topic yet");
+    }
+
+    @Test
+    void waitingForTheTopicIsPartOfThePollingTime() {
+        Sink waiting = f.call("c1", receive("g"));
+        f.pass(3000);
+        f.createTopic();
+
+        f.pass(2100);
+
+        assertThat(waiting.receiveCode()).isEqualTo(Code.MESSAGE_NOT_FOUND);
+    }
+
+    @Test
+    void whoLeavesOnceTheWaitIsOverChangesNothing() {
+        Sink tired = f.call("c1", receive("g"));
+        f.pass(5100);
+        tired.cancel();
+        f.loop.settle();
+
+        Sink served = f.call("c1", receive("g"));
+        f.createTopic();
+        served.cancel();
+        f.loop.settle();
+
+        assertThat(f.call("c2", receive("g")).answered()).isFalse();
+    }
+
+    @Test
+    void whoLeftIsNotAnsweredAndTakesNoPlace() {
+        ConsumingFixture small = new ConsumingFixture(new ConsumeConfig(1000, 1000, 10, 1, true));
+        small.deleteTopic();
+        small.call("c1", receive("g")).cancel();
+        small.loop.settle();
+
+        Sink next = small.call("c2", receive("g"));
+
+        assertThat(next.answered()).isFalse();
+        assertThat(small.call("c3", receive("g")).receiveCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
+    }
+}

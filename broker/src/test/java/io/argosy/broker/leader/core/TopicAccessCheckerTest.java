@@ -1,0 +1,93 @@
+package io.argosy.broker.leader.core;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
+
+import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.CallContext;
+import io.argosy.broker.api.Caller;
+import io.argosy.broker.api.ErrorCode;
+import io.argosy.broker.leader.core.TopicAccessChecker.Use;
+import io.argosy.broker.state.command.ConfigureTopic;
+import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.command.TopicPermission;
+import io.argosy.broker.state.command.TopicSettings;
+import io.argosy.broker.state.store.InMemoryStateStore;
+import java.util.Optional;
+import java.util.OptionalInt;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class TopicAccessCheckerTest {
+
+    private static final Caller CALLER = new CallContext("c", "JAVA", "5", "", "grpc-java", 0);
+
+    private final LeaderUnderTest leader = new LeaderUnderTest(new InMemoryStateStore());
+    private final TopicAccessChecker uses = new TopicAccessChecker(leader.topics, ResourceAuthorizer.OPEN);
+
+    @BeforeEach
+    void create() {
+        leader.commit(new CreateTopic(1, "orders", 4, CreateTopic.RETENTION_DEFAULT));
+    }
+
+    @Test
+    void eachPermissionIsOpenForItsUse() {
+        alter(TopicPermission.WRITE);
+        assertThat(uses.get(CALLER, Use.WRITE, "orders").name()).isEqualTo("orders");
+        assertThat(refused(Use.READ, "orders").code()).isEqualTo(ErrorCode.FORBIDDEN);
+        assertThat(refused(Use.READ, "orders").text())
+                .isEqualTo("topic orders gives no messages: its permission is write");
+
+        alter(TopicPermission.READ);
+        assertThat(uses.get(CALLER, Use.READ, "orders").name()).isEqualTo("orders");
+        assertThat(refused(Use.WRITE, "orders").code()).isEqualTo(ErrorCode.FORBIDDEN);
+        assertThat(refused(Use.WRITE, "orders").text())
+                .isEqualTo("topic orders takes no messages: its permission is read");
+    }
+
+    @Test
+    void aCallerWithoutPermissionCannotTellAClosedTopicFromAMissingOne() {
+        alter(TopicPermission.NONE);
+        TopicAccessChecker denying = new TopicAccessChecker(leader.topics, (caller, action, resource, name) -> false);
+
+        for (Use use : Use.values()) {
+            BrokerError closed = catchThrowableOfType(BrokerError.class, () -> denying.get(CALLER, use, "orders"));
+            BrokerError missing = catchThrowableOfType(BrokerError.class, () -> denying.get(CALLER, use, "other"));
+
+            assertThat(closed.text()).isEqualTo(missing.text().replace("other", "orders"));
+        }
+    }
+
+    @Test
+    void whatWasReceivedCanBeSettledWhileTheTopicIsClosed() {
+        alter(TopicPermission.NONE);
+
+        assertThat(uses.get(CALLER, Use.SETTLE, "orders").name()).isEqualTo("orders");
+    }
+
+    @Test
+    void aTopicThatIsNotThereMayBeCreatedIfItsNameIsLegal() {
+        assertThat(uses.find(CALLER, Use.WRITE, "new")).isEmpty();
+        assertThat(refused(Use.WRITE, "new").code()).isEqualTo(ErrorCode.TOPIC_NOT_FOUND);
+        assertThat(refused(Use.READ, "a b").code()).isEqualTo(ErrorCode.ILLEGAL_TOPIC);
+        assertThat(refused(Use.WRITE, "TBW102").code()).isEqualTo(ErrorCode.ILLEGAL_TOPIC);
+    }
+
+    private BrokerError refused(Use use, String topic) {
+        return catchThrowableOfType(BrokerError.class, () -> uses.get(CALLER, use, topic));
+    }
+
+    private void alter(TopicPermission permission) {
+        leader.commit(new ConfigureTopic(
+                1,
+                "orders",
+                new TopicSettings(
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.of(permission),
+                        OptionalInt.empty(),
+                        OptionalInt.empty())));
+    }
+}

@@ -1,0 +1,43 @@
+package io.argosy.broker.leader.leases;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.state.group.ConsumeCommand;
+import io.argosy.broker.state.group.GroupQueueKey;
+import io.argosy.broker.state.group.Lease;
+import io.argosy.broker.state.group.ProgressChange;
+import io.argosy.broker.state.store.InMemoryStateStore;
+import io.argosy.raft.LogEntry;
+import io.argosy.wire.protocol.ConsumerFailureText;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class ProgressReplicatorTest {
+
+    @Test
+    void manyLongFailuresTakeSeveralEntries() {
+        LeaderUnderTest leader = new LeaderUnderTest(new InMemoryStateStore());
+        ManualLoop loop = new ManualLoop();
+        ProgressReplicator proposer = new ProgressReplicator(leader.proposals, loop, loop);
+        int before = leader.raft.entries().size();
+        int count = 5000;
+        for (int i = 0; i < count; i++) {
+            String failure = "\u8ba2".repeat(ConsumerFailureText.CHARS_MAX - 4) + i;
+            proposer.now(
+                    new GroupQueueKey("g", 1, 0),
+                    new ProgressChange.Leased(i, 1, new Lease(1, 5, 6, "", 0, Lease.Kind.TIMED, failure)));
+        }
+
+        for (int turn = 0; turn < 10; turn++) {
+            proposer.flush();
+            loop.settle();
+        }
+
+        List<LogEntry> entries = leader.raft.entries().stream().skip(before).toList();
+        assertThat(entries)
+                .allSatisfy(entry -> assertThat(entry.payload().remaining()).isLessThan(2 << 20));
+        assertThat(entries.stream().flatMap(entry -> ConsumeCommand.decode(entry.payload()).changes().stream()))
+                .hasSize(count);
+    }
+}

@@ -1,0 +1,70 @@
+package io.argosy.broker.leader.publish;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.api.CallContext;
+import io.argosy.broker.api.Caller;
+import io.argosy.broker.leader.core.ResourceAuthorizer;
+import io.argosy.broker.leader.core.TopicAccessChecker;
+import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.command.TopicType;
+import io.argosy.broker.state.store.InMemoryStateStore;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
+
+/** A first message, beside a dead broker group in which a consumer group has read the topic. */
+final class PublishTopicResolverTest {
+
+    private static final RemoteTopicLocator DEAD_GROUP = new RemoteTopicLocator() {
+        @Override
+        public void checkCreation(String topic, Consumer<Optional<String>> listener) {
+            listener.accept(Optional.empty());
+        }
+
+        @Override
+        public List<String> formerReaders(String topic) {
+            return List.of("late");
+        }
+    };
+
+    private static final Caller CALLER = new CallContext("c", "JAVA", "5", "", "grpc-java", 0);
+
+    private final LeaderUnderTest leader = new LeaderUnderTest(new InMemoryStateStore());
+
+    @Test
+    void theConsumerGroupBeginsWithTheFirstMessage() {
+        int topicId = create(true);
+
+        assertThat(leader.progress.receivedTopics("late")).containsExactly(topicId);
+        assertThat(leader.progress.unread(topicId))
+                .hasSize(leader.autoCreate.queueCount())
+                .allMatch(unread -> unread.offset() == 0);
+    }
+
+    @Test
+    void whileAReplicaIsOlderTheTopicIsCreatedAsAnyOther() {
+        assertThat(leader.progress.readers(create(false))).isEmpty();
+    }
+
+    private int create(boolean maySpread) {
+        PublishTopicResolver door = new PublishTopicResolver(
+                leader.proposals,
+                leader.topics,
+                new TopicAccessChecker(leader.topics, ResourceAuthorizer.OPEN),
+                leader.autoCreate,
+                CreateTopic.RETENTION_DEFAULT,
+                DEAD_GROUP,
+                () -> maySpread,
+                WriteGate.OPEN,
+                leader.clock);
+        door.find(
+                CALLER,
+                "orders",
+                TopicType.NORMAL,
+                outcome -> assertThat(outcome.isDone()).isTrue());
+        return leader.topics.topic("orders").orElseThrow().topicId();
+    }
+}

@@ -1,0 +1,56 @@
+package io.argosy.broker.leader.quota;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.HashSet;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+final class CreationQuotaCounterTest {
+
+    private final CreationQuotaCounter names = new CreationQuotaCounter();
+    private final Set<String> existing = new HashSet<>();
+    private int listings;
+
+    private boolean reserve(String name, long nowNanos) {
+        return names.reserve(
+                name,
+                2,
+                () -> {
+                    listings++;
+                    return Set.copyOf(existing);
+                },
+                nowNanos);
+    }
+
+    @Test
+    void creationsInFlightCountAndRejectionsDoNotListAgain() {
+        assertThat(reserve("a", 0)).isTrue();
+        assertThat(reserve("b", 1)).isTrue();
+
+        assertThat(reserve("c", 2)).isFalse();
+        assertThat(reserve("a", 3)).isTrue();
+        assertThat(listings).isEqualTo(1);
+    }
+
+    @Test
+    void aCreatedNameCountsOnceAndItsDeletionFreesThePlace() {
+        assertThat(reserve("a", 0)).isTrue();
+        existing.add("a");
+
+        assertThat(reserve("b", CreationQuotaCounter.LISTING_NANOS)).isTrue();
+        assertThat(reserve("c", CreationQuotaCounter.LISTING_NANOS)).isFalse();
+        existing.remove("a");
+        assertThat(reserve("c", 2 * CreationQuotaCounter.LISTING_NANOS)).isTrue();
+    }
+
+    @Test
+    void aReservationExpiresUnlessItsNameIsStillInUse() {
+        assertThat(reserve("failed", 0)).isTrue();
+        assertThat(reserve("in use", 0)).isTrue();
+        assertThat(reserve("in use", 1)).isTrue();
+
+        assertThat(reserve("c", CreationQuotaCounter.RESERVATION_NANOS)).isTrue();
+        assertThat(reserve("d", CreationQuotaCounter.RESERVATION_NANOS)).isFalse();
+    }
+}

@@ -1,0 +1,74 @@
+package io.argosy.broker.leader.remoting;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.api.CallContext;
+import io.argosy.broker.leader.core.ResourceAuthorizer;
+import io.argosy.broker.leader.core.TopicAccessChecker;
+import io.argosy.broker.leader.publish.WriteGate;
+import io.argosy.broker.protocol.rocketmq.LeaderRpcHandler;
+import io.argosy.broker.protocol.rocketmq.RemotingRpcMethods;
+import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.store.InMemoryStateStore;
+import io.argosy.proto.v1.BuryCopyRequest;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.Message;
+import io.argosy.proto.v2.Resource;
+import io.argosy.proto.v2.Status;
+import io.argosy.proto.v2.SystemProperties;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+/** Dead-letter messages of remoting consumers are writes like any other. */
+class RemotingDeadLetterWriterTest {
+
+    private static final String QUEUE = "%DLQ%billing";
+
+    private final LeaderUnderTest leader = new LeaderUnderTest(new InMemoryStateStore());
+
+    private Status deadLetter(WriteGate gate) {
+        RemotingDeadLetterWriter letters = new RemotingDeadLetterWriter(
+                new TopicAccessChecker(leader.topics, ResourceAuthorizer.OPEN),
+                leader.topics,
+                leader.proposals,
+                gate,
+                CreateTopic.RETENTION_DEFAULT,
+                leader.clock);
+        BuryCopyRequest request = BuryCopyRequest.newBuilder()
+                .setGroup(Resource.newBuilder().setName("billing"))
+                .setTopic(Resource.newBuilder().setName("orders"))
+                .setMessage(Message.newBuilder()
+                        .setSystemProperties(SystemProperties.newBuilder().setMessageId("a"))
+                        .setBody(ByteString.copyFromUtf8("body"))
+                        .build()
+                        .toByteString())
+                .build();
+        LeaderUnderTest.Answer answer = new LeaderUnderTest.Answer();
+        LeaderRpcHandler.reading(BuryCopyRequest.parser(), RemotingRpcMethods.buryCopy(letters))
+                .handle(new CallContext("c", "JAVA", "4", "", "", Long.MAX_VALUE), request.toByteString(), answer);
+        return answer.response().orElseThrow().getStatus();
+    }
+
+    @Test
+    void aFullLogRejectsTheMessageAndCreatesNoTopic() {
+        Status status = deadLetter(() -> Optional.of("the log is full"));
+
+        assertThat(status.getCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
+        assertThat(status.getMessage()).contains("the log is full");
+        assertThat(leader.topics.topic(QUEUE)).isEmpty();
+    }
+
+    @Test
+    void aFullDeadLetterQueueRejectsTheMessageUntilItHasSpace() {
+        assertThat(deadLetter(LeaderUnderTest.allBut(QUEUE, "the topic is full"))
+                        .getMessage())
+                .contains("the topic is full");
+        int topicId = leader.topics.topic(QUEUE).orElseThrow().topicId();
+        assertThat(leader.messages(topicId, 0)).isEmpty();
+
+        assertThat(deadLetter(WriteGate.OPEN).getCode()).isEqualTo(Code.OK);
+        assertThat(leader.messages(topicId, 0)).hasSize(1);
+    }
+}

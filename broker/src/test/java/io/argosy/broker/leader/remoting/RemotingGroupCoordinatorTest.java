@@ -1,0 +1,291 @@
+package io.argosy.broker.leader.remoting;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.MessageLite;
+import com.google.protobuf.Parser;
+import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.api.CallContext;
+import io.argosy.broker.leader.core.Leadership;
+import io.argosy.broker.leader.core.ManualTimers;
+import io.argosy.broker.leader.core.ResourceAuthorizer;
+import io.argosy.broker.leader.core.TopicAccessChecker;
+import io.argosy.broker.protocol.rocketmq.LeaderRpcHandler;
+import io.argosy.broker.protocol.rocketmq.RemotingRpcMethods;
+import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.store.InMemoryStateStore;
+import io.argosy.proto.v1.ClassicQueue;
+import io.argosy.proto.v1.LockQueuesRequest;
+import io.argosy.proto.v1.LockQueuesResponse;
+import io.argosy.proto.v1.SoughtPlaces;
+import io.argosy.proto.v1.WatchMembersRequest;
+import io.argosy.proto.v1.WatchMembersResponse;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.Resource;
+import io.argosy.raft.ReplicaId;
+import io.argosy.wire.access.AuthenticationResult;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Members of a group of classic consumers and their locks, on a clock that stands still. */
+final class RemotingGroupCoordinatorTest {
+
+    private static final Duration MOMENT = Duration.ofMillis(1);
+    private static final int WAITING_MAX = 100;
+
+    private final LeaderUnderTest leader = new LeaderUnderTest(new InMemoryStateStore());
+    private final ManualTimers timers = new ManualTimers();
+    private final Terms terms = new Terms();
+    private final TopicAccessChecker uses = new TopicAccessChecker(leader.topics, ResourceAuthorizer.OPEN);
+    private final RemotingGroupCoordinator members = new RemotingGroupCoordinator(uses, terms, timers, WAITING_MAX);
+    private final QueueLockTable locks = new QueueLockTable(uses, terms, timers, members.published());
+    private AuthenticationResult caller = AuthenticationResult.NONE;
+
+    static final class Terms implements Leadership {
+        private final List<Runnable> listeners = new ArrayList<>();
+        private View view = View.NONE;
+
+        @Override
+        public View view() {
+            return view;
+        }
+
+        @Override
+        public void onChange(Runnable listener) {
+            listeners.add(listener);
+        }
+
+        void become(long term, boolean self) {
+            view = new View(term, Optional.of(new ReplicaId(self ? 1 : 2)), self);
+            listeners.forEach(Runnable::run);
+        }
+    }
+
+    @BeforeEach
+    void leadForLong() {
+        terms.become(1, true);
+        timers.advance(RemotingGroupCoordinator.GRACE_PERIOD.plus(MOMENT));
+    }
+
+    private static Resource resource(String name) {
+        return Resource.newBuilder().setName(name).build();
+    }
+
+    private <Q extends MessageLite> LeaderUnderTest.Answer call(
+            Parser<Q> parser, LeaderRpcHandler.OfRequest<Q> call, Q request) {
+        LeaderUnderTest.Answer answer = new LeaderUnderTest.Answer();
+        long deadlineNanos = timers.nanoTime() + Duration.ofSeconds(30).toNanos();
+        LeaderRpcHandler.reading(parser, call)
+                .handle(
+                        new CallContext("client", caller, "", "JAVA", "", "", "", deadlineNanos, 0),
+                        request.toByteString(),
+                        answer);
+        timers.advance(MOMENT);
+        return answer;
+    }
+
+    private LeaderUnderTest.Answer watch(String member, String... known) {
+        return call(
+                WatchMembersRequest.parser(),
+                RemotingRpcMethods.watchMembers(members),
+                WatchMembersRequest.newBuilder()
+                        .setGroup(resource("g"))
+                        .setMember(member)
+                        .setConnection(member)
+                        .addAllKnown(List.of(known))
+                        .addTopics(resource("t"))
+                        .setWaitMillis(20_000)
+                        .build());
+    }
+
+    private static List<String> list(LeaderUnderTest.Answer answer) throws InvalidProtocolBufferException {
+        assertThat(answer.completed).isTrue();
+        return WatchMembersResponse.parseFrom(answer.bytes().get(0)).getMembersList();
+    }
+
+    @Test
+    void allHearOfANewMember() throws Exception {
+        assertThat(list(watch("a"))).containsExactly("a");
+        LeaderUnderTest.Answer waiting = watch("a", "a");
+        assertThat(waiting.completed).isFalse();
+
+        assertThat(list(watch("b"))).containsExactly("a", "b");
+
+        assertThat(list(waiting)).containsExactly("a", "b");
+        assertThat(members.reads("g", "t")).isTrue();
+    }
+
+    @Test
+    void eachMemberHearsOnceThatTheGroupWasMoved() throws Exception {
+        watch("a");
+        watch("b");
+        LeaderUnderTest.Answer waiting = watch("a", "a", "b");
+
+        members.offsetsReset("g", "t", Map.of(0, 7L));
+        timers.advance(MOMENT);
+
+        SoughtPlaces moved =
+                SoughtPlaces.newBuilder().setTopic("t").putOffsets(0, 7).build();
+        for (LeaderUnderTest.Answer told : List.of(waiting, watch("b", "a", "b"))) {
+            assertThat(WatchMembersResponse.parseFrom(told.bytes().get(0)).getSoughtList())
+                    .containsExactly(moved);
+        }
+        assertThat(watch("a", "a", "b").completed).isFalse();
+        assertThat(watch("b", "a", "b").completed).isFalse();
+    }
+
+    @Test
+    void aMemberThatDoesNotAskAgainIsNone() throws Exception {
+        list(watch("a"));
+        list(watch("b"));
+        LeaderUnderTest.Answer waiting = watch("a", "a", "b");
+
+        timers.advance(RemotingGroupCoordinator.IDLE_TIMEOUT.plus(MOMENT));
+
+        assertThat(list(waiting)).containsExactly("a");
+    }
+
+    /** Else its consumers would share the queues among the few that asked first, and again a moment later. */
+    @Test
+    void aNewLeaderCountsThoseOfTheLastOneUntilTheyHadTimeToAsk() throws Exception {
+        terms.become(2, true);
+
+        LeaderUnderTest.Answer first = watch("a", "a", "b");
+        assertThat(first.completed).isFalse();
+
+        timers.advance(RemotingGroupCoordinator.GRACE_PERIOD.plus(MOMENT));
+        assertThat(list(first)).containsExactly("a");
+    }
+
+    @Test
+    void onlyQueuesThatExistAreLocked() throws Exception {
+        leader.commit(new CreateTopic(1, "t", 4, Duration.ofDays(3)));
+
+        assertThat(lock("a", "t", 3)).containsExactly(0);
+        assertThat(lock("a", "t", 4)).isEmpty();
+        assertThat(lock("a", "invented", 0)).isEmpty();
+        // There may be failed messages any time.
+        assertThat(lock("a", "%RETRY%g", 0)).containsExactly(0);
+        assertThat(lock("a", "%RETRY%g", 1)).isEmpty();
+        assertThat(lock("a", "%RETRY%other", 0)).isEmpty();
+    }
+
+    @Test
+    void aQueueHasOneOwnerUntilItsLockEnds() throws Exception {
+        leader.commit(new CreateTopic(1, "t", 4, Duration.ofDays(3)));
+        assertThat(lock("a", false)).containsExactly(0);
+        assertThat(lock("b", false)).isEmpty();
+        assertThat(lock("a", false)).containsExactly(0);
+
+        lock("b", true);
+        assertThat(lock("b", false)).isEmpty();
+        lock("a", true);
+        assertThat(lock("b", false)).containsExactly(0);
+
+        timers.advance(QueueLockTable.LOCK_DURATION.plus(MOMENT));
+        assertThat(lock("a", false)).containsExactly(0);
+    }
+
+    private List<Integer> lock(String member, boolean unlock) throws InvalidProtocolBufferException {
+        return lock(member, "t", 3, unlock);
+    }
+
+    private List<Integer> lock(String member, String topic, int queueId) throws InvalidProtocolBufferException {
+        return lock(member, topic, queueId, false);
+    }
+
+    private List<Integer> lock(String member, String topic, int queueId, boolean unlock)
+            throws InvalidProtocolBufferException {
+        LeaderUnderTest.Answer answer = call(
+                LockQueuesRequest.parser(),
+                RemotingRpcMethods.lockQueues(locks),
+                LockQueuesRequest.newBuilder()
+                        .setGroup(resource("g"))
+                        .setMember(member)
+                        .setUnlock(unlock)
+                        .addQueues(ClassicQueue.newBuilder()
+                                .setTopic(resource(topic))
+                                .setQueueId(queueId))
+                        .build());
+        return LockQueuesResponse.parseFrom(answer.bytes().get(0)).getLockedList();
+    }
+
+    /** Returns whether the call is waiting or was answered with a member list. */
+    private boolean isAccepted(String group, String member, int waitMillis) throws InvalidProtocolBufferException {
+        LeaderUnderTest.Answer answer = call(
+                WatchMembersRequest.parser(),
+                RemotingRpcMethods.watchMembers(members),
+                WatchMembersRequest.newBuilder()
+                        .setGroup(resource(group))
+                        .setMember(member)
+                        .setConnection("connection")
+                        .addKnown(member)
+                        .setWaitMillis(waitMillis)
+                        .build());
+        return !answer.completed
+                || WatchMembersResponse.parseFrom(answer.bytes().get(0))
+                                .getStatus()
+                                .getCode()
+                        == Code.OK;
+    }
+
+    @Test
+    void oneUserGetsAboutHalfOfTheWaitingCalls() throws Exception {
+        caller = new AuthenticationResult("greedy", "");
+        int accepted = 0;
+        while (accepted < WAITING_MAX && isAccepted("g", "a", 20_000)) {
+            accepted++;
+        }
+
+        assertThat(accepted).isBetween(WAITING_MAX / 2, WAITING_MAX * 2 / 3);
+        caller = new AuthenticationResult("modest", "");
+        assertThat(isAccepted("other", "a", 20_000)).isTrue();
+    }
+
+    @Test
+    void oneUserGetsAboutHalfOfTheMembersAndKeepsThoseThatItHas() throws Exception {
+        String longId = "m".repeat(512 * 999); // It counts as 1,000 members.
+        caller = new AuthenticationResult("greedy", "");
+        int accepted = 0;
+        while (accepted < 100 && isAccepted("g" + accepted, longId, 0)) {
+            accepted++;
+        }
+
+        assertThat(accepted * 1000)
+                .isBetween(
+                        RemotingGroupCoordinator.CONNECTIONS_MAX / 2, RemotingGroupCoordinator.CONNECTIONS_MAX * 2 / 3);
+        assertThat(isAccepted("g0", longId, 0)).isTrue();
+        caller = new AuthenticationResult("modest", "");
+        assertThat(isAccepted("other", "a", 0)).isTrue();
+
+        timers.advance(RemotingGroupCoordinator.IDLE_TIMEOUT.plus(MOMENT));
+        caller = new AuthenticationResult("greedy", "");
+        assertThat(isAccepted("later", longId, 0)).isTrue();
+    }
+
+    @Test
+    void oneUserGetsAboutHalfOfTheLocksAndCanRenewThem() throws Exception {
+        leader.commit(new CreateTopic(1, "wide", 256, Duration.ofDays(3)));
+        String longId = "m".repeat(256 * 999); // Each of its locks counts as 1,000.
+        caller = new AuthenticationResult("greedy", "");
+        int locked = 0;
+        while (locked < 200 && !lock(longId, "wide", locked).isEmpty()) {
+            locked++;
+        }
+
+        assertThat(locked * 1000).isBetween(QueueLockTable.LOCKS_MAX / 2, QueueLockTable.LOCKS_MAX * 2 / 3);
+        caller = new AuthenticationResult("modest", "");
+        assertThat(lock(longId + "2", "wide", 255)).containsExactly(0);
+        caller = new AuthenticationResult("greedy", "");
+        assertThat(lock(longId, "wide", 0)).containsExactly(0);
+
+        timers.advance(QueueLockTable.LOCK_DURATION.plusSeconds(1));
+        assertThat(lock(longId, "wide", 254)).containsExactly(0);
+    }
+}

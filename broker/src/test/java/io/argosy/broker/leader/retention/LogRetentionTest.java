@@ -1,0 +1,659 @@
+package io.argosy.broker.leader.retention;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.withinPercentage;
+
+import com.google.protobuf.ByteString;
+import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.leader.consume.Consumers;
+import io.argosy.broker.leader.retention.UnreadDeletionMonitor.Loss;
+import io.argosy.broker.state.command.CancelPendingMessage;
+import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.CopyPendingToStore;
+import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.command.EnqueueCondition;
+import io.argosy.broker.state.command.PublishBatch;
+import io.argosy.broker.state.command.PublishBatch.ClientHash;
+import io.argosy.broker.state.command.RaiseFeatureLevel;
+import io.argosy.broker.state.command.StorePending;
+import io.argosy.broker.state.command.StorePendingCompact;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.pending.PendingMessage;
+import io.argosy.broker.state.store.InMemoryStateStore;
+import io.argosy.raft.EntryType;
+import io.argosy.wire.batch.CompactBatch;
+import io.argosy.wire.batch.CompactBatchBuilder;
+import io.argosy.wire.batch.CompactBatchBuilder.HeaderFields;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+
+class LogRetentionTest {
+
+    private static final int MESSAGE_BYTES = 1000;
+
+    private final LeaderUnderTest leader = new LeaderUnderTest(new InMemoryStateStore());
+
+    private final AtomicLong nanos = new AtomicLong();
+    private final UnreadDeletionMonitor deletedUnread =
+            new UnreadDeletionMonitor(leader.progress, leader.topics, leader.queues::trims, nanos::get);
+
+    private final Set<String> expired = new HashSet<>();
+
+    private LogRetention retention(long logBytesMax) {
+        return retention(LogCapacity.fixed(logBytesMax));
+    }
+
+    private LogRetention retention(LogCapacity room) {
+        return new LogRetention(
+                leader.raft,
+                leader.messageLog,
+                leader.state,
+                leader.proposals,
+                () -> leader.topics.topic("kept").stream().toList(),
+                expired::contains,
+                deletedUnread,
+                (deleted, full, then) -> then.run(),
+                leader.keeping(),
+                RetentionConfig.of(room, 10 * MESSAGE_BYTES),
+                leader.clock);
+    }
+
+    private void publish(int messages) {
+        publish(messages, MESSAGE_BYTES);
+    }
+
+    private void publish(int messages, int messageBytes) {
+        publish(1, messages, messageBytes);
+    }
+
+    private void publish(int topicId, int messages, int messageBytes) {
+        ByteString bytes = ByteString.copyFrom(new byte[messageBytes]);
+        for (int i = 0; i < messages; i++) {
+            leader.commit(new PublishBatch.Builder(topicId, 0, leader.nowMillis.get(), ClientHash.NONE, 1, messageBytes)
+                    .add(bytes.asReadOnlyByteBuffer(), 0, messageBytes, 0)
+                    .build());
+        }
+    }
+
+    private void createTopic(String name, Duration retention) {
+        leader.commit(new CreateTopic(leader.nowMillis.get(), name, 1, retention));
+    }
+
+    private void pass(Duration time) {
+        leader.nowMillis.addAndGet(time.toMillis());
+    }
+
+    @Test
+    void messagesPastTheirAgeGo() {
+        createTopic("orders", Duration.ofHours(2));
+        LogRetention retention = retention(1 << 30);
+        publish(5);
+        pass(Duration.ofHours(1));
+        publish(5);
+        retention.check();
+        assertThat(leader.queues.minOffset(1, 0)).isZero();
+        pass(Duration.ofMinutes(61));
+
+        retention.check();
+
+        assertThat(leader.queues.minOffset(1, 0)).isEqualTo(5);
+        assertThat(leader.queues.maxOffset(1, 0)).isEqualTo(10);
+    }
+
+    @Test
+    void aFastProducerIsNotRejectedAlthoughNoTimerFires() {
+        createTopic("orders", Duration.ofHours(2));
+        long logBytesMax = 400 * MESSAGE_BYTES;
+        LogRetention retention = retention(logBytesMax);
+        AtomicBoolean due = new AtomicBoolean();
+        leader.machine.onApplied(entries -> due.compareAndSet(false, retention.isCheckDueAfter(entries)));
+        int checks = 0;
+
+        for (int sent = 0; sent < 2000; sent++) {
+            publish(1);
+            while (due.getAndSet(false)) {
+                retention.check();
+                checks++;
+            }
+            assertThat(retention.closed()).isEmpty();
+            assertThat(leader.raft.status().logBytes()).isLessThan((long) (0.8 * logBytesMax));
+        }
+
+        assertThat(leader.raft.status().logBytes()).isGreaterThan(logBytesMax / 2);
+        assertThat(checks).as("not after every entry").isLessThan(1000);
+    }
+
+    /** @return their tickets */
+    private List<Long> holdHalves(int entries) {
+        leader.commit(new RaiseFeatureLevel(leader.nowMillis.get(), Feature.LEVEL_SUPPORTED));
+        List<Long> tickets = new ArrayList<>();
+        for (int i = 0; i < entries; i++) {
+            PublishBatch.Builder batch =
+                    new PublishBatch.Builder(1, 0, leader.nowMillis.get(), ClientHash.NONE, 3, 3 * MESSAGE_BYTES);
+            for (int k = 0; k < 3; k++) {
+                long ticket = PendingMessage.ticket(leader.raft.status().lastIndex() + 1, k);
+                batch.add(bodyOf(ticket), 0, MESSAGE_BYTES, 0);
+                tickets.add(ticket);
+            }
+            leader.commit(new StorePending(
+                    leader.nowMillis.get(), Collections.nCopies(3, new EnqueueCondition.Commit()), batch.build()));
+        }
+        return tickets;
+    }
+
+    private static ByteBuffer bodyOf(long ticket) {
+        return ByteBuffer.allocate(MESSAGE_BYTES).putLong(0, ticket);
+    }
+
+    private void assertThatTheStateHas(List<Long> tickets) {
+        assertThat(tickets)
+                .allSatisfy(ticket -> assertThat(leader.waiting.find(ticket).map(PendingMessage::bytes))
+                        .contains(bodyOf(ticket)));
+        assertThat(leader.waiting.totals().messages()).isEqualTo(tickets.size());
+    }
+
+    @Test
+    void whatWaitsOutlivesTheAgeOfTheLog() {
+        createTopic("orders", Duration.ofHours(2));
+        List<Long> tickets = holdHalves(1000);
+        long last = leader.raft.status().lastIndex();
+        pass(Duration.ofHours(3));
+
+        retention(1 << 30).check();
+
+        assertThat(leader.queues.trimIndex()).isEqualTo(last);
+        assertThatTheStateHas(tickets);
+    }
+
+    @Test
+    void aFullLogOfWaitingMessagesGetsShorterAndNeverOverflows() {
+        createTopic("orders", Duration.ofHours(2));
+        List<Long> tickets = holdHalves(100);
+        long logBytesMax = (long) (leader.raft.status().logBytes() / 0.91);
+        LogRetention retention = retention(logBytesMax);
+        retention.check();
+        assertThat(retention.closed()).isPresent();
+
+        for (int looks = 0; looks < 100; looks++) {
+            retention.check();
+            assertThat(leader.raft.status().logBytes()).isLessThan(logBytesMax);
+        }
+
+        assertThat(retention.closed()).isEmpty();
+        assertThatTheStateHas(tickets);
+    }
+
+    /** @return the first ticket */
+    private long holdCompact(int messages, int bodyBytes, String host) {
+        long now = leader.nowMillis.get();
+        CompactBatchBuilder builder = new CompactBatchBuilder(new byte[messages * bodyBytes], host);
+        for (int i = 0; i < messages; i++) {
+            builder.add(
+                    ByteBuffer.allocate(bodyBytes).putInt(0, i),
+                    Optional.of("tag").filter(any -> builder.count() % 10 == 1),
+                    List.of(),
+                    Map.of());
+            builder.due(now + Duration.ofDays(30).toMillis() + i % 1000);
+        }
+        ByteBuffer sealed = builder.seal(new HeaderFields(0, 0, 0, now, 1, 1)).toByteBuffer();
+        byte[] bytes = new byte[sealed.remaining()];
+        sealed.get(bytes);
+        CompactBatch.stamp(bytes, 0, now, 1);
+        return PendingMessage.ticket(
+                leader.commit(new StorePendingCompact(now, "", "orders", CompactBatch.of(ByteBuffer.wrap(bytes)))), 0);
+    }
+
+    private List<PendingMessage> allInLog() {
+        List<PendingMessage> all = new ArrayList<>();
+        leader.waiting.scanInLog(
+                0,
+                Long.MAX_VALUE,
+                message -> all.add(leader.bodies.withBytes(message).orElseThrow()));
+        return all;
+    }
+
+    private List<CopyPendingToStore> keeps() {
+        return leader.raft.entries().stream()
+                .filter(entry -> entry.type() == EntryType.COMMAND)
+                .filter(entry -> Command.kindOf(entry.payload()) == Command.Kind.KEEP)
+                .map(entry -> CopyPendingToStore.decode(entry.payload()))
+                .toList();
+    }
+
+    /** As single ones they are seven times as large, and each batch is more than one trim keeps. */
+    @Test
+    void aFullLogOfSmallCompactMessagesGetsShorterAndNeverOverflows() {
+        createTopic("orders", Duration.ofHours(2));
+        leader.commit(new RaiseFeatureLevel(leader.nowMillis.get(), Feature.LEVEL_SUPPORTED));
+        for (int i = 0; i < 20; i++) {
+            holdCompact(200, 16, "host");
+        }
+        List<PendingMessage> all = allInLog();
+        long logBytesMax = (long) (leader.raft.status().logBytes() / 0.91);
+        LogRetention retention = retention(logBytesMax);
+
+        for (int looks = 0; looks < 100; looks++) {
+            retention.check();
+            assertThat(leader.raft.status().logBytes()).isLessThan(logBytesMax);
+        }
+
+        assertThat(retention.closed()).isEmpty();
+        assertThat(all)
+                .hasSize(4000)
+                .allMatch(message -> leader.waiting.find(message.ticket()).equals(Optional.of(message)));
+    }
+
+    @Test
+    void compactMessagesCountAsWhatTheyWillTakeInTheState() {
+        createTopic("orders", Duration.ofHours(2));
+        leader.commit(new RaiseFeatureLevel(leader.nowMillis.get(), Feature.LEVEL_SUPPORTED));
+        holdCompact(200, 16, "host");
+        long counted = leader.waiting.totals().bytes();
+        long taken = allInLog().stream()
+                .mapToLong(message -> message.bytes().remaining())
+                .sum();
+        pass(Duration.ofHours(3));
+
+        retention(1 << 30).check();
+
+        assertThat(counted).isCloseTo(taken, withinPercentage(10));
+        assertThat(leader.waiting.totals().bytes()).isEqualTo(taken);
+    }
+
+    @Test
+    void aBatchOfWhichLittleWaitsIsKeptAsSingleMessagesAndNothingComesBackThatHasEnded() {
+        createTopic("orders", Duration.ofHours(2));
+        long now = leader.nowMillis.get();
+        leader.commit(new RaiseFeatureLevel(now, Feature.LEVEL_SUPPORTED));
+        long little = holdCompact(30, 16, "host");
+        long much = holdCompact(30, 16, "host");
+        LongStream.range(2, 30).forEach(i -> leader.commit(new CancelPendingMessage(now, little + i, 1)));
+        leader.commit(new CancelPendingMessage(now, much, 1));
+        List<PendingMessage> all = allInLog();
+        pass(Duration.ofHours(3));
+
+        retention(1 << 30).check();
+
+        assertThat(keeps()).singleElement().satisfies(keep -> {
+            assertThat(keep.messages()).map(CopyPendingToStore.Message::ticket).containsExactly(little, little + 1);
+            assertThat(keep.batches())
+                    .map(CopyPendingToStore.Batch::logIndex)
+                    .containsExactly(PendingMessage.logIndexOf(much));
+        });
+        assertThat(leader.waiting.totals().messages()).isEqualTo(2 + 29);
+        assertThat(all)
+                .allSatisfy(message ->
+                        assertThat(leader.waiting.find(message.ticket())).contains(message));
+    }
+
+    /** Each single message has the name of the host. */
+    @Test
+    void oneKeepBringsLittleIntoTheStateHoweverSmallItsBatchesAre() {
+        createTopic("orders", Duration.ofHours(2));
+        leader.commit(new RaiseFeatureLevel(leader.nowMillis.get(), Feature.LEVEL_SUPPORTED));
+        holdCompact(30, 16, "h".repeat(100_000));
+        holdCompact(30, 16, "h".repeat(100_000));
+        holdCompact(400, 16, "h".repeat(100_000));
+        pass(Duration.ofHours(3));
+
+        leader.keeping().keep(1, leader.raft.status().lastIndex(), 1 << 20, upToIndex -> {});
+
+        assertThat(keeps()).map(CopyPendingToStore::count).containsExactly(30, 30, 9);
+    }
+
+    /** Else a log whose oldest file waits, and is larger than the room that is left, would be full for ever. */
+    @Test
+    void allThatATrimProposesIsTakenBeyondTheLimitOfTheLog() {
+        createTopic("orders", Duration.ofHours(2));
+        holdHalves(5);
+        long last = leader.raft.status().lastIndex();
+        pass(Duration.ofHours(3));
+
+        retention(1 << 30).check();
+
+        assertThat(leader.raft.entries())
+                .filteredOn(entry -> leader.machine.freesSpace(entry.payload()))
+                .extracting(entry -> entry.index() - last)
+                .containsExactly(1L, 2L);
+        assertThat(leader.queues.trimIndex()).isEqualTo(last);
+    }
+
+    @Test
+    void aTrimStopsBeforeWaitingMessagesThatCannotBeReadAndGoesOnOnceTheyCan() {
+        createTopic("orders", Duration.ofHours(2));
+        List<Long> tickets = holdHalves(5);
+        long first = PendingMessage.logIndexOf(tickets.get(0));
+        publish(100);
+        LogRetention retention = retention((long) (leader.raft.status().logBytes() / 0.8));
+        leader.raft.loseUpTo(first);
+
+        retention.check();
+        assertThat(leader.queues.trimIndex()).isEqualTo(first - 1);
+
+        leader.raft.loseUpTo(0);
+        for (int looks = 0; looks < 20; looks++) {
+            retention.check();
+        }
+        assertThatTheStateHas(tickets);
+    }
+
+    @Test
+    void aShortRetentionHidesWhileATrimIsStuckAndThatFillsNoLog() {
+        createTopic("orders", Duration.ofHours(2));
+        createTopic("archive", Duration.ofDays(2));
+        long first = PendingMessage.logIndexOf(holdHalves(1).get(0));
+        publish(100);
+        LogRetention retention = retention((long) (leader.raft.status().logBytes() / 0.8));
+        leader.raft.loseUpTo(first);
+        retention.check();
+        assertThat(leader.queues.trimIndex()).isEqualTo(first - 1);
+        long last = leader.raft.status().lastIndex();
+        pass(Duration.ofHours(3));
+
+        for (int looks = 0; looks < 4; looks++) {
+            retention.check();
+        }
+
+        assertThat(leader.queues.minOffset(1, 0)).isEqualTo(100);
+        assertThat(leader.raft.status().lastIndex()).isEqualTo(last + 1);
+    }
+
+    @Test
+    void filesGoOnlyOnceTheStateIsDurable() {
+        createTopic("orders", Duration.ofHours(2));
+        LogRetention retention = retention(1 << 30);
+        publish(5);
+        pass(Duration.ofHours(3));
+        retention.check();
+        retention.check();
+        assertThat(leader.raft.log().firstIndex()).isEqualTo(1);
+
+        leader.machine.flush();
+        retention.check();
+
+        assertThat(leader.raft.log().firstIndex()).isGreaterThan(6);
+    }
+
+    @Test
+    void theLongestRetentionKeepsTheLogAndTheShortOneHides() {
+        createTopic("orders", Duration.ofHours(2));
+        createTopic("archive", Duration.ofDays(2));
+        LogRetention retention = retention(1 << 30);
+        publish(5);
+        pass(Duration.ofHours(3));
+
+        retention.check();
+
+        assertThat(leader.queues.minOffset(1, 0)).isEqualTo(5);
+        assertThat(leader.queues.trimIndex()).isZero();
+    }
+
+    @Test
+    void anIdleGroupIsLeftAlone() {
+        createTopic("orders", Duration.ofHours(2));
+        LogRetention retention = retention(1 << 30);
+        publish(1);
+        long before = leader.raft.entries().size();
+        for (int i = 0; i < 100; i++) {
+            pass(Duration.ofMinutes(1));
+            retention.check();
+        }
+
+        assertThat(leader.raft.entries()).hasSize((int) before);
+    }
+
+    @Test
+    void theOldestGoWhenTheDiskFillsUpWhateverTheirAge() {
+        createTopic("orders", Duration.ofDays(3));
+        long logBytesMax = 100 * MESSAGE_BYTES;
+        LogRetention retention = retention(logBytesMax);
+        for (int i = 0; i < 500; i++) {
+            publish(1);
+            retention.check();
+
+            assertThat(leader.raft.status().logBytes()).isLessThan(logBytesMax * 9 / 10);
+            assertThat(retention.closed()).isEmpty();
+        }
+        assertThat(leader.queues.minOffset(1, 0)).isBetween(400L, 499L);
+        assertThat(leader.messages(1, 0)).hasSizeGreaterThan(30);
+    }
+
+    /** Who looks every few seconds would refuse messages of a fast producer in between. */
+    @Test
+    void aLogAtItsLimitIsToBeLookedAtSoonAndLosesNoMoreThanItMust() {
+        createTopic("orders", Duration.ofDays(3));
+        long logBytesMax = 100 * MESSAGE_BYTES;
+        LogRetention retention = retention(logBytesMax);
+        retention.check();
+        assertThat(retention.isShortOfSpace()).isFalse();
+        while (leader.raft.status().logBytes() < logBytesMax * 3 / 4) {
+            publish(1);
+        }
+
+        retention.check();
+        assertThat(retention.isShortOfSpace()).isTrue();
+        for (int i = 0; i < 5; i++) {
+            retention.check();
+        }
+
+        assertThat(retention.isShortOfSpace()).isFalse();
+        assertThat(leader.raft.status().logBytes()).isGreaterThan(logBytesMax / 2);
+    }
+
+    /**
+     * Old batches of a megabyte, then messages that come one by one: half of the entries are nearly all of the bytes.
+     */
+    @Test
+    void smallNewMessagesStayWhenLargeOldOnesGiveEnoughSpace() {
+        createTopic("orders", Duration.ofDays(3));
+        long logBytesMax = 100 * MESSAGE_BYTES;
+        LogRetention retention = retention(logBytesMax);
+        publish(40);
+        while (leader.raft.status().logBytes() < logBytesMax * 3 / 4) {
+            publish(1, 1);
+        }
+
+        for (int i = 0; i < 5; i++) {
+            retention.check();
+        }
+
+        assertThat(leader.queues.minOffset(1, 0)).isBetween(5L, 20L);
+        assertThat(retention.isShortOfSpace()).isFalse();
+    }
+
+    @Test
+    void theOldestGoWhenOthersFillTheDisk() {
+        createTopic("orders", Duration.ofDays(3));
+        AtomicLong freeBytes = new AtomicLong(1000 * MESSAGE_BYTES);
+        LogRetention retention = retention((logBytes, spareBytes) -> logBytes + freeBytes.get());
+        publish(90);
+        retention.check();
+        assertThat(leader.queues.minOffset(1, 0)).isZero();
+
+        freeBytes.set(20 * MESSAGE_BYTES);
+        retention.check();
+
+        assertThat(leader.queues.minOffset(1, 0)).isBetween(10L, 60L);
+        assertThat(retention.closed()).isEmpty();
+    }
+
+    @Test
+    void messagesAreRefusedWhenTheDiskIsFullAndTakenAgainWhenItIsNot() {
+        createTopic("orders", Duration.ofDays(3));
+        LogRetention retention = retention(100 * MESSAGE_BYTES);
+        publish(95);
+        leader.raft.hold();
+        retention.check();
+        assertThat(retention.closed())
+                .hasValueSatisfying(reason -> assertThat(reason).startsWith("log full"));
+        assertThat(leader.raft.status().diskFull()).isTrue();
+
+        leader.raft.release();
+        for (int i = 0; i < 5; i++) {
+            retention.check();
+        }
+
+        assertThat(retention.closed()).isEmpty();
+        assertThat(leader.raft.status().diskFull()).isFalse();
+    }
+
+    @Test
+    void aFollowerProposesNothing() {
+        createTopic("orders", Duration.ofHours(2));
+        LogRetention retention = retention(1 << 30);
+        publish(5);
+        pass(Duration.ofHours(30));
+        leader.raft.lead(false);
+        long before = leader.raft.entries().size();
+
+        retention.check();
+
+        assertThat(leader.raft.entries()).hasSize((int) before);
+    }
+
+    // ---- what groups have not read ----
+
+    @Test
+    void whatIsDeletedUnreadIsToldByGroupAndTopic() {
+        createTopic("orders", Duration.ofDays(3));
+        LogRetention retention = retention(100 * MESSAGE_BYTES);
+        publish(10);
+        leader.commit(Consumers.read("slow", 1, 0, 4));
+        leader.commit(Consumers.read("done", 1, 0, 10));
+        retention.check();
+        assertThat(deletedUnread.losses()).isEmpty();
+
+        publish(70);
+        retention.check();
+
+        long deleted = leader.queues.minOffset(1, 0);
+        assertThat(deleted).isGreaterThan(10);
+        assertThat(deletedUnread.losses())
+                .containsExactly(
+                        new Loss("slow", leader.topics.topic(1).orElseThrow(), deleted - 4),
+                        new Loss("done", leader.topics.topic(1).orElseThrow(), deleted - 10));
+    }
+
+    @Test
+    void aTopicThatKeepsUnreadMessagesTakesNoNewOnesWhileOthersGoOn() {
+        createTopic("kept", Duration.ofDays(3));
+        createTopic("others", Duration.ofDays(3));
+        LogRetention retention = retention(100 * MESSAGE_BYTES);
+        publish(1, 20, MESSAGE_BYTES);
+        leader.commit(Consumers.read("slow", 1, 0, 5));
+        publish(2, 60, MESSAGE_BYTES);
+
+        for (int i = 0; i < 5; i++) {
+            retention.check();
+        }
+
+        assertThat(leader.queues.minOffset(1, 0))
+                .as("trimmed up to what is unread")
+                .isEqualTo(5);
+        assertThat(retention.closed(leader.topics.topic(1).orElseThrow()))
+                .hasValueSatisfying(reason -> assertThat(reason).contains("topic kept", "group slow"));
+        assertThat(retention.closed(leader.topics.topic(2).orElseThrow())).isEmpty();
+        assertThat(retention.closed()).isEmpty();
+
+        leader.commit(Consumers.read("slow", 1, 0, 20));
+        for (int i = 0; i < 5; i++) {
+            retention.check();
+        }
+
+        assertThat(retention.closed(leader.topics.topic(1).orElseThrow())).isEmpty();
+        assertThat(retention.isShortOfSpace()).isFalse();
+    }
+
+    @Test
+    void forAGroupThatNobodyUsesATopicKeepsNothing() {
+        createTopic("kept", Duration.ofDays(3));
+        createTopic("others", Duration.ofDays(3));
+        LogRetention retention = retention(100 * MESSAGE_BYTES);
+        publish(1, 20, MESSAGE_BYTES);
+        leader.commit(Consumers.read("slow", 1, 0, 5));
+        publish(2, 60, MESSAGE_BYTES);
+        expired.add("slow");
+
+        for (int i = 0; i < 5; i++) {
+            retention.check();
+        }
+
+        assertThat(leader.queues.minOffset(1, 0)).isGreaterThan(5);
+        assertThat(retention.fullTopics()).isEmpty();
+    }
+
+    /** One log for all: a group that stands still may cost the other topics their room, but says so. */
+    @Test
+    void aFullLogNamesWhoStandsInTheWay() {
+        createTopic("kept", Duration.ofDays(3));
+        createTopic("others", Duration.ofDays(3));
+        LogRetention retention = retention(100 * MESSAGE_BYTES);
+        leader.commit(Consumers.read("slow", 1, 0, 0));
+        publish(1, 1, MESSAGE_BYTES);
+        publish(2, 92, MESSAGE_BYTES);
+
+        retention.check();
+
+        assertThat(retention.closed())
+                .hasValueSatisfying(reason -> assertThat(reason)
+                        .contains("log full", "raft.maxBytes", "all topics", "topic kept", "group slow"));
+    }
+
+    @Test
+    void unreadMessagesAreNotKeptBeyondTheRetentionOfTheirTopic() {
+        createTopic("kept", Duration.ofHours(2));
+        createTopic("others", Duration.ofDays(3));
+        LogRetention retention = retention(100 * MESSAGE_BYTES);
+        leader.commit(Consumers.read("slow", 1, 0, 0));
+        publish(1, 20, MESSAGE_BYTES);
+        pass(Duration.ofHours(3));
+        publish(2, 60, MESSAGE_BYTES);
+
+        for (int i = 0; i < 5; i++) {
+            retention.check();
+        }
+
+        assertThat(retention.fullTopics()).isEmpty();
+        assertThat(leader.queues.trimIndex()).isGreaterThan(10);
+    }
+
+    @Test
+    void queueThatAGroupHasNotComeToIsUnreadToo() {
+        leader.commit(new CreateTopic(leader.nowMillis.get(), "kept", 2, Duration.ofDays(3)));
+        createTopic("others", Duration.ofDays(3));
+        LogRetention retention = retention(100 * MESSAGE_BYTES);
+        leader.commit(Consumers.read("slow", 1, 1, 0));
+        publish(1, 20, MESSAGE_BYTES);
+        publish(2, 70, MESSAGE_BYTES);
+
+        for (int i = 0; i < 5; i++) {
+            retention.check();
+        }
+
+        assertThat(leader.queues.minOffset(1, 0)).isZero();
+        assertThat(retention.fullTopics()).hasSize(1);
+    }
+
+    @Test
+    void aTopicThatNoGroupReadsKeepsNothing() {
+        createTopic("kept", Duration.ofDays(3));
+        LogRetention retention = retention(100 * MESSAGE_BYTES);
+        publish(80);
+
+        retention.check();
+
+        assertThat(retention.fullTopics()).isEmpty();
+        assertThat(leader.queues.minOffset(1, 0)).isPositive();
+    }
+}

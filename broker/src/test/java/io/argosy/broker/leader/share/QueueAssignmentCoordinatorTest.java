@@ -1,0 +1,289 @@
+package io.argosy.broker.leader.share;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.api.CallContext;
+import io.argosy.broker.leader.core.Leadership;
+import io.argosy.broker.leader.core.ManualTimers;
+import io.argosy.broker.leader.core.ResourceAuthorizer;
+import io.argosy.broker.leader.core.TopicAccessChecker;
+import io.argosy.broker.protocol.rocketmq.AssignmentHandler;
+import io.argosy.broker.protocol.rocketmq.LeaderRpcHandler;
+import io.argosy.broker.state.command.ConfigureTopic;
+import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.command.TopicPermission;
+import io.argosy.broker.state.command.TopicSettings;
+import io.argosy.broker.state.store.InMemoryStateStore;
+import io.argosy.proto.v1.ShareQueuesRequest;
+import io.argosy.proto.v1.ShareQueuesResponse;
+import io.argosy.proto.v2.Code;
+import io.argosy.raft.ReplicaId;
+import io.argosy.wire.access.AuthenticationResult;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** The call as the leader answers it, over real topics and a clock that stands still. */
+final class QueueAssignmentCoordinatorTest {
+
+    private static final Duration MOMENT = Duration.ofMillis(1);
+    private static final int READERS_OF_ALL_MAX = QueueAssignmentCoordinator.READERS_MAX + 10;
+
+    private final LeaderUnderTest leader = new LeaderUnderTest(new InMemoryStateStore());
+    private final ManualTimers timers = new ManualTimers();
+    private final Terms terms = new Terms();
+    private final Set<String> groups = new HashSet<>();
+    private boolean logHasAllSharers = true;
+    private AuthenticationResult caller = AuthenticationResult.NONE;
+    private final QueueAssignmentCoordinator shared = new QueueAssignmentCoordinator(
+            leader.topics,
+            new QueueAssignmentCoordinator.ConsumerGroupAccess(
+                    () -> List.copyOf(groups), () -> logHasAllSharers, (group, sink, action) -> {
+                        groups.add(group);
+                        action.run();
+                    }),
+            new TopicAccessChecker(leader.topics, ResourceAuthorizer.OPEN),
+            terms,
+            timers,
+            READERS_OF_ALL_MAX);
+
+    private static final class Terms implements Leadership {
+        private final List<Runnable> listeners = new ArrayList<>();
+        private View view = View.NONE;
+
+        @Override
+        public View view() {
+            return view;
+        }
+
+        @Override
+        public void onChange(Runnable listener) {
+            listeners.add(listener);
+        }
+
+        void become(long term, boolean self) {
+            view = new View(term, Optional.of(new ReplicaId(self ? 1 : 2)), self);
+            listeners.forEach(Runnable::run);
+        }
+    }
+
+    @BeforeEach
+    void lead() {
+        terms.become(1, true);
+        timers.advance(MOMENT);
+        leader.commit(new CreateTopic(1, "orders", 4, Duration.ofDays(3)));
+    }
+
+    private LeaderUnderTest.Answer ask(String member, Integer... held) {
+        return ask(ShareQueuesRequest.newBuilder()
+                .setGroup("billing")
+                .setTopic("orders")
+                .setMember(member)
+                .setWaitMillis(2_000)
+                .addAllHeld(List.of(held)));
+    }
+
+    private LeaderUnderTest.Answer ask(ShareQueuesRequest.Builder request) {
+        return send(request.build().toByteString());
+    }
+
+    private LeaderUnderTest.Answer send(ByteString request) {
+        LeaderUnderTest.Answer answer = new LeaderUnderTest.Answer();
+        long deadlineNanos = timers.nanoTime() + Duration.ofSeconds(3).toNanos();
+        LeaderRpcHandler.reading(ShareQueuesRequest.parser(), new AssignmentHandler(shared))
+                .handle(new CallContext("client", caller, "", "JAVA", "", "", "", deadlineNanos, 0), request, answer);
+        timers.advance(MOMENT);
+        return answer;
+    }
+
+    private static ShareQueuesResponse response(LeaderUnderTest.Answer answer) {
+        assertThat(answer.completed).isTrue();
+        try {
+            return ShareQueuesResponse.parseFrom(answer.bytes().get(0));
+        } catch (InvalidProtocolBufferException e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    private static List<Integer> queues(LeaderUnderTest.Answer answer) {
+        assertThat(response(answer).getStatus().getCode()).isEqualTo(Code.OK);
+        return response(answer).getQueuesList();
+    }
+
+    @Test
+    void aQueueIsGivenOnceItsReaderHasPutItDown() {
+        assertThat(queues(ask("a"))).containsExactly(0, 1, 2, 3);
+        LeaderUnderTest.Answer first = ask("a", 0, 1, 2, 3);
+        assertThat(first.completed).isFalse();
+
+        LeaderUnderTest.Answer second = ask("b");
+        assertThat(queues(first)).containsExactly(0, 1);
+        assertThat(second.completed).isFalse();
+
+        LeaderUnderTest.Answer third = ask("a", 0, 1);
+        assertThat(queues(second)).containsExactly(2, 3);
+        assertThat(third.completed).isFalse();
+    }
+
+    @Test
+    void anAnswerWithoutNewsComesWhenTheWaitIsOver() {
+        ask("a");
+        LeaderUnderTest.Answer answer = ask("a", 0, 1, 2, 3);
+
+        timers.advance(Duration.ofMillis(1_900));
+        assertThat(answer.completed).isFalse();
+        timers.advance(Duration.ofMillis(200));
+
+        assertThat(queues(answer)).containsExactly(0, 1, 2, 3);
+    }
+
+    @Test
+    void queuesThatATopicGetsAreGivenAtOnce() {
+        ask("a");
+        LeaderUnderTest.Answer answer = ask("a", 0, 1, 2, 3);
+
+        alter(6, TopicPermission.READ_WRITE);
+        timers.advance(MOMENT);
+
+        assertThat(queues(answer)).containsExactly(0, 1, 2, 3, 4, 5);
+    }
+
+    @Test
+    void readersWaitForATopicThatIsNotThere() {
+        LeaderUnderTest.Answer answer = ask(ShareQueuesRequest.newBuilder()
+                .setGroup("billing")
+                .setTopic("later")
+                .setMember("a")
+                .setWaitMillis(2_000));
+        assertThat(answer.completed).isFalse();
+
+        leader.commit(new CreateTopic(2, "later", 2, Duration.ofDays(3)));
+        timers.advance(MOMENT);
+
+        assertThat(queues(answer)).containsExactly(0, 1);
+    }
+
+    @Test
+    void aTopicThatMayNotBeReadGivesNoQueues() {
+        alter(4, TopicPermission.WRITE);
+
+        assertThat(response(ask("a")).getStatus().getCode()).isEqualTo(Code.FORBIDDEN);
+    }
+
+    @Test
+    void whatIsWrongWithARequestIsSaid() {
+        assertThat(response(send(ByteString.copyFromUtf8("no protobuf")))
+                        .getStatus()
+                        .getCode())
+                .isEqualTo(Code.BAD_REQUEST);
+        assertThat(response(ask("")).getStatus().getCode()).isEqualTo(Code.BAD_REQUEST);
+        assertThat(response(ask(ShareQueuesRequest.newBuilder().setTopic("orders")))
+                        .getStatus()
+                        .getCode())
+                .isEqualTo(Code.ILLEGAL_CONSUMER_GROUP);
+        assertThat(response(ask(ShareQueuesRequest.newBuilder().setGroup("billing")))
+                        .getStatus()
+                        .getCode())
+                .isEqualTo(Code.ILLEGAL_TOPIC);
+    }
+
+    @Test
+    void whoeverWaitsGoesToTheNextLeaderWhichGivesNothingAwayBeforeItKnowsAllReaders() {
+        ask("a");
+        LeaderUnderTest.Answer waiting = ask("a", 0, 1, 2, 3);
+        terms.become(2, false);
+        timers.advance(MOMENT);
+        assertThat(waiting.notLeader).isTrue();
+        assertThat(ask("a").notLeader).isTrue();
+
+        terms.become(3, true);
+        timers.advance(MOMENT);
+        assertThat(ask("a", 0, 1).completed).isFalse();
+        LeaderUnderTest.Answer other = ask("b");
+        assertThat(other.completed).isFalse();
+        timers.advance(Duration.ofSeconds(3));
+        assertThat(queues(other)).isEmpty();
+
+        LeaderUnderTest.Answer waits = ask("b");
+        assertThat(waits.completed).isFalse();
+        // All queues have a reader now: the one without may have its share.
+        assertThat(queues(ask("c", 2, 3))).containsExactly(2);
+        assertThat(ask("c", 2).completed).isFalse();
+        assertThat(queues(waits)).containsExactly(3);
+    }
+
+    @Test
+    void aGroupThatIsNewerThanTheLeaderWaitsForNoEarlierMember() {
+        terms.become(2, true);
+        timers.advance(MOMENT);
+
+        assertThat(queues(ask("a"))).containsExactly(0, 1, 2, 3);
+    }
+
+    @Test
+    void afterAnOlderLeaderAGroupThatIsNotInTheLogMayHaveMembers() {
+        logHasAllSharers = false;
+        terms.become(2, true);
+        timers.advance(MOMENT);
+
+        assertThat(ask("a").completed).isFalse();
+        timers.advance(QueueRebalancer.WAIT_MAX.plus(QueueRebalancer.SESSION_TIMEOUT));
+        assertThat(queues(ask("a"))).containsExactly(0, 1, 2, 3);
+    }
+
+    @Test
+    void readersBeyondTheLimitAreRefusedWithTheReason() {
+        for (int i = 0; i < QueueAssignmentCoordinator.READERS_MAX; i++) {
+            ask("member-" + i);
+        }
+
+        ShareQueuesResponse refused = response(ask("one more"));
+
+        assertThat(refused.getStatus().getCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
+        assertThat(refused.getStatus().getMessage()).contains("billing").contains("1000 consumers");
+        assertThat(queues(ask(ShareQueuesRequest.newBuilder()
+                        .setGroup("billing")
+                        .setTopic("orders")
+                        .setMember("member-1")
+                        .setLeaving(true))))
+                .isEmpty();
+        assertThat(ask("one more").bytes()).isEmpty();
+    }
+
+    @Test
+    void oneUserGetsHalfOfTheReadersOfAllGroups() {
+        ShareQueuesRequest.Builder request =
+                ShareQueuesRequest.newBuilder().setTopic("orders").setMember("a");
+        caller = new AuthenticationResult("greedy", "");
+        for (int i = 0; i < READERS_OF_ALL_MAX / 2; i++) {
+            ask(request.setGroup("g" + i / 10).setMember("m" + i));
+        }
+
+        assertThat(response(ask(request.setGroup("more"))).getStatus().getMessage())
+                .contains("user 'greedy' has used up its share");
+        caller = new AuthenticationResult("modest", "");
+        assertThat(queues(ask(request.setGroup("other")))).hasSize(4);
+    }
+
+    private void alter(int queues, TopicPermission permission) {
+        leader.commit(new ConfigureTopic(
+                1,
+                "orders",
+                new TopicSettings(
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.of(permission),
+                        OptionalInt.of(queues),
+                        OptionalInt.empty())));
+    }
+}

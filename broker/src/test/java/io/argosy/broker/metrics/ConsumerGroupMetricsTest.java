@@ -1,0 +1,191 @@
+package io.argosy.broker.metrics;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.broker.leader.retention.UnreadDeletionMonitor.Loss;
+import io.argosy.broker.state.command.ConsumerGroupSettings;
+import io.argosy.broker.state.command.ConsumerGroupSettings.Pause;
+import io.argosy.broker.state.command.RetainedFilter;
+import io.argosy.broker.state.group.ConsumerGroupViews;
+import io.argosy.broker.state.topic.TopicView;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+final class ConsumerGroupMetricsTest {
+
+    private final List<String> names = new ArrayList<>();
+    private final SimpleMeterRegistry registry = new SimpleMeterRegistry();
+    private final Map<String, Pause> pauses = new HashMap<>();
+    private final Map<String, Long> letters = new HashMap<>();
+    private long deletedUnread;
+    private final ConsumerGroupMetrics metrics = new ConsumerGroupMetrics(
+            registry,
+            new ConsumerGroupMetrics.Sources(
+                    new ConsumerGroupViews() {
+                        @Override
+                        public List<String> groups() {
+                            return List.copyOf(names);
+                        }
+
+                        @Override
+                        public ConsumerGroupSettings settings(String name) {
+                            return new ConsumerGroupSettings(
+                                    Optional.empty(),
+                                    Optional.empty(),
+                                    Optional.empty(),
+                                    Optional.ofNullable(pauses.get(name)));
+                        }
+
+                        @Override
+                        public Optional<GroupView> group(String name) {
+                            QueueView queue = new QueueView(1, 0, 5, 0, 0, 7, OptionalLong.empty(), deletedUnread, 12);
+                            return Optional.of(new GroupView(name, 1, 0, List.of(queue), Map.of()));
+                        }
+
+                        @Override
+                        public List<RetainedFilter> keptFilters(String name, int topicId) {
+                            return List.of();
+                        }
+
+                        @Override
+                        public List<FailingMessageView> failing(String name, int maxOfQueue) {
+                            return List.of();
+                        }
+
+                        @Override
+                        public List<FirstUnreadOffset> unread(int topicId) {
+                            throw new AssertionError("not asked for these metrics");
+                        }
+                    },
+                    topic -> "orders",
+                    (topic, queue, offset) -> OptionalLong.of(1_000),
+                    () -> List.of(new Loss("zzz", new TopicView("orders", 1, 1, Duration.ofHours(1)), 9)),
+                    group -> letters.getOrDefault(group, 0L),
+                    () -> Set.of("new"),
+                    (group, topicId) -> group.equals("down"),
+                    () -> Instant.ofEpochMilli(4_000)));
+
+    @Test
+    void lagAndItsAgeAreToldByGroupAndTopic() {
+        names.add("billing");
+
+        metrics.update();
+
+        assertThat(registry.get("argosy.group.lag.messages")
+                        .tags("group", "billing", "topic", "orders")
+                        .gauge()
+                        .value())
+                .isEqualTo(7);
+        assertThat(registry.get("argosy.group.lag.seconds").gauge().value()).isEqualTo(3);
+        assertThat(registry.get("argosy.group.omitted").gauge().value()).isZero();
+    }
+
+    @Test
+    void aGroupThatWaitsIsTold() {
+        names.addAll(List.of("billing", "down"));
+
+        metrics.update();
+
+        assertThat(registry.get("argosy.group.all.fail").gauges())
+                .extracting(gauge -> gauge.getId().getTag("group") + " " + gauge.value())
+                .containsExactlyInAnyOrder("billing 0.0", "down 1.0");
+    }
+
+    @Test
+    void aRefusedFilterIsToldAlsoOfAGroupThatNeverGotAnything() {
+        names.add("billing");
+
+        metrics.update();
+
+        assertThat(registry.get("argosy.group.filter.refused").gauges())
+                .extracting(gauge -> gauge.getId().getTag("group") + " " + gauge.value())
+                .containsExactlyInAnyOrder("billing 0.0", "new 1.0");
+    }
+
+    /** Prometheus takes a first value for no increase: the first loss would go unnoticed. */
+    @Test
+    void lossesAndDeadLettersAreCountedFromZero() {
+        names.add("billing");
+        metrics.update();
+
+        assertThat(total("argosy.group.deleted.unread", "group", "billing", "topic", "orders"))
+                .isZero();
+        assertThat(total("argosy.group.dead.letters", "group", "billing")).isZero();
+
+        deletedUnread = 5;
+        letters.put("billing", 2L);
+        metrics.update();
+
+        assertThat(total("argosy.group.deleted.unread", "group", "billing", "topic", "orders"))
+                .isEqualTo(5);
+        assertThat(total("argosy.group.dead.letters", "group", "billing")).isEqualTo(2);
+    }
+
+    @Test
+    void lossesNeverFallAndDeadLettersDoWhenTheirTopicIsDeleted() {
+        names.add("billing");
+        deletedUnread = 5;
+        letters.put("billing", 2L);
+        metrics.update();
+        deletedUnread = 3;
+        letters.clear();
+        metrics.update();
+
+        assertThat(total("argosy.group.deleted.unread", "group", "billing", "topic", "orders"))
+                .isEqualTo(5);
+        assertThat(total("argosy.group.dead.letters", "group", "billing")).isZero();
+    }
+
+    @Test
+    void aPauseShowsUntilItIsOver() {
+        names.addAll(List.of("billing", "shipping", "mailing"));
+        pauses.put("billing", new Pause(4_001, "bad release"));
+        pauses.put("shipping", new Pause(4_000, "over"));
+        metrics.update();
+
+        assertThat(paused("billing")).isEqualTo(1);
+        assertThat(paused("shipping")).isZero();
+        assertThat(paused("mailing")).isZero();
+    }
+
+    @Test
+    void aGroupThatIsDeletedHasNoMetricsAnyMore() {
+        names.add("billing");
+        metrics.update();
+        names.clear();
+        metrics.update();
+
+        assertThat(registry.find("argosy.group.deleted.unread").meters()).isEmpty();
+        assertThat(registry.find("argosy.group.dead.letters").meters()).isEmpty();
+        assertThat(registry.find("argosy.group.paused").meters()).isEmpty();
+    }
+
+    private double total(String name, String... tags) {
+        return registry.get(name).tags(tags).functionCounter().count();
+    }
+
+    private double paused(String group) {
+        return registry.get("argosy.group.paused").tag("group", group).gauge().value();
+    }
+
+    @Test
+    void groupsThatFindNoRoomAreCounted() {
+        IntStream.range(0, ConsumerGroupMetrics.PAIRS_MAX + 12).forEach(i -> names.add("g" + i));
+
+        metrics.update();
+
+        assertThat(registry.get("argosy.group.lag.messages").gauges()).hasSize(ConsumerGroupMetrics.PAIRS_MAX);
+        assertThat(registry.get("argosy.group.omitted").gauge().value()).isEqualTo(12);
+        assertThat(total("argosy.group.deleted.unread", "group", "zzz")).isEqualTo(9);
+    }
+}

@@ -1,0 +1,72 @@
+package io.argosy.broker.metrics;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Timestamp;
+import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.state.command.RaiseFeatureLevel;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.store.InMemoryStateStore;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.Message;
+import io.argosy.proto.v2.MessageType;
+import io.argosy.proto.v2.Resource;
+import io.argosy.proto.v2.SendMessageRequest;
+import io.argosy.proto.v2.SystemProperties;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+
+/** What was sent waits for ever here: nothing delivers it, and no producer is asked. */
+final class OverdueMessageGaugesTest {
+
+    private final LeaderUnderTest leader = new LeaderUnderTest(new InMemoryStateStore());
+    private final OverdueMessageGauges trouble = new OverdueMessageGauges(leader.waiting, leader.clock);
+
+    OverdueMessageGaugesTest() {
+        leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
+    }
+
+    @Test
+    void nothingIsLateWhereNothingWaits() {
+        assertThat(trouble.overdueSeconds()).isZero();
+        assertThat(trouble.parked()).isZero();
+    }
+
+    @Test
+    void delayedMessageIsLateOnceItsTimeHasCome() {
+        long dueSeconds = leader.nowMillis.get() / 1000 + 60;
+        send(SystemProperties.newBuilder()
+                .setMessageId("later")
+                .setMessageType(MessageType.DELAY)
+                .setDeliveryTimestamp(Timestamp.newBuilder().setSeconds(dueSeconds)));
+
+        assertThat(trouble.overdueSeconds()).isZero();
+        leader.nowMillis.set(dueSeconds * 1000 + 90_000);
+        assertThat(trouble.overdueSeconds()).isEqualTo(90);
+        assertThat(trouble.parked()).isZero();
+    }
+
+    @Test
+    void transactionIsParkedOnceAllQuestionsCouldHaveBeenAsked() {
+        send(SystemProperties.newBuilder().setMessageId("half").setMessageType(MessageType.TRANSACTION));
+
+        leader.nowMillis.addAndGet(Duration.ofMinutes(7).toMillis());
+        assertThat(trouble.parked()).isZero();
+        leader.nowMillis.addAndGet(Duration.ofMinutes(1).toMillis());
+        assertThat(trouble.parked()).isEqualTo(1);
+        assertThat(trouble.overdueSeconds()).isZero();
+    }
+
+    private void send(SystemProperties.Builder properties) {
+        assertThat(leader.send(SendMessageRequest.newBuilder()
+                                .addMessages(Message.newBuilder()
+                                        .setTopic(Resource.newBuilder().setName("bills"))
+                                        .setSystemProperties(properties)
+                                        .setBody(ByteString.copyFromUtf8("a bill")))
+                                .build())
+                        .getStatus()
+                        .getCode())
+                .isEqualTo(Code.OK);
+    }
+}

@@ -1,0 +1,105 @@
+package io.argosy.broker.protocol.admin;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.broker.api.RecallHandle;
+import io.argosy.proto.v1.AdminGrpc;
+import io.argosy.proto.v1.ClusterSettings;
+import io.argosy.proto.v1.Grant;
+import io.argosy.proto.v1.GrantedAction;
+import io.argosy.proto.v1.RecallTimerRequest;
+import io.argosy.proto.v1.RecallTimerResponse;
+import io.argosy.proto.v1.User;
+import io.argosy.wire.access.AccessTable;
+import io.grpc.Context;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
+import io.grpc.Status;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class AdminPermissionInterceptorTest {
+
+    private static final AccessTable RIGHTS = AccessTable.ofPermissions(ClusterSettings.newBuilder()
+            .addUsers(User.newBuilder().setName("clerk"))
+            .addUsers(User.newBuilder().setName("keeper"))
+            .addGrants(Grant.newBuilder()
+                    .setUser("clerk")
+                    .setAction(GrantedAction.GRANTED_ACTION_MANAGE)
+                    .setResource("topic:orders"))
+            .addGrants(Grant.newBuilder()
+                    .setUser("keeper")
+                    .setAction(GrantedAction.GRANTED_ACTION_MANAGE)
+                    .setResource("cluster"))
+            .build());
+
+    @TempDir
+    Path folder;
+
+    @Test
+    void aTopicThatIsNotKnownHereYetIsForThoseThatManageTheCluster() throws IOException {
+        String handle = new RecallHandle("g1", 7, 1, 1, "id").encode();
+
+        assertThat(refusals("clerk", handle))
+                .singleElement()
+                .satisfies(refusal -> assertThat(refusal.getCode()).isEqualTo(Status.Code.PERMISSION_DENIED))
+                .satisfies(refusal ->
+                        assertThat(refusal.getDescription()).contains("lacks the permission to manage cluster"));
+        assertThat(refusals("keeper", handle)).isEmpty();
+    }
+
+    @Test
+    void aHandleThatIsNoneOfThisGroupIsRefusedByItsCommand() throws IOException {
+        assertThat(refusals("clerk", "no handle")).isEmpty();
+        assertThat(refusals("clerk", new RecallHandle("g2", 7, 1, 1, "id").encode()))
+                .isEmpty();
+    }
+
+    private List<Status> refusals(String user, String handle) throws IOException {
+        try (WatchedParts parts = new WatchedParts(folder)) {
+            return refusals(new AdminPermissionInterceptor(parts.calls()), user, handle);
+        }
+    }
+
+    private static List<Status> refusals(AdminPermissionInterceptor gate, String user, String handle) {
+        List<Status> refusals = new ArrayList<>();
+        ServerCall<RecallTimerRequest, RecallTimerResponse> call = new ServerCall<>() {
+            @Override
+            public void request(int count) {}
+
+            @Override
+            public void sendHeaders(Metadata headers) {}
+
+            @Override
+            public void sendMessage(RecallTimerResponse answer) {}
+
+            @Override
+            public void close(Status status, Metadata trailers) {
+                refusals.add(status);
+            }
+
+            @Override
+            public boolean isCancelled() {
+                return false;
+            }
+
+            @Override
+            public MethodDescriptor<RecallTimerRequest, RecallTimerResponse> getMethodDescriptor() {
+                return AdminGrpc.getRecallTimerMethod();
+            }
+        };
+        ServerCall.Listener<RecallTimerRequest> command = new ServerCall.Listener<RecallTimerRequest>() {};
+        new AdminCaller(user, "", "", true, false, RIGHTS)
+                .in(Context.ROOT)
+                .run(() -> gate.interceptCall(call, new Metadata(), (next, headers) -> command)
+                        .onMessage(RecallTimerRequest.newBuilder()
+                                .setRecallHandle(handle)
+                                .build()));
+        return refusals;
+    }
+}

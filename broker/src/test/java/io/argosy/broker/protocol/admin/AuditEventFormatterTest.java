@@ -1,0 +1,153 @@
+package io.argosy.broker.protocol.admin;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
+import io.argosy.broker.state.settings.ClusterSettingsApplier;
+import io.argosy.broker.state.store.InMemoryStateStore;
+import io.argosy.proto.v1.AccessMode;
+import io.argosy.proto.v1.AdminGrpc;
+import io.argosy.proto.v1.AlterTopicRequest;
+import io.argosy.proto.v1.ClusterSettings;
+import io.argosy.proto.v1.Grant;
+import io.argosy.proto.v1.GrantedAction;
+import io.argosy.proto.v1.ListMissingRightsRequest;
+import io.argosy.proto.v1.ReplaceSettingsRequest;
+import io.argosy.proto.v1.SeekGroupRequest;
+import io.argosy.proto.v1.SettingsTable;
+import io.argosy.proto.v1.User;
+import io.grpc.MethodDescriptor;
+import io.grpc.MethodDescriptor.PrototypeMarshaller;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class AuditEventFormatterTest {
+
+    private final AuditEventFormatter words =
+            new AuditEventFormatter(new ClusterSettingsApplier(new InMemoryStateStore()));
+    private final WatchedParts watched;
+    private final AdminRpcTable calls;
+
+    AuditEventFormatterTest(@TempDir Path folder) throws IOException {
+        watched = new WatchedParts(folder);
+        calls = watched.calls();
+    }
+
+    @AfterEach
+    void stop() {
+        watched.close();
+    }
+
+    private <Q> Optional<AuditEventFormatter.AuditText> words(MethodDescriptor<Q, ?> method, Q request) {
+        return words.of(calls.row(method).note(), request);
+    }
+
+    /** The service cannot be built without one. */
+    @Test
+    void eachMethodHasARow() {
+        assertThat(calls.service().getMethods())
+                .hasSameSizeAs(AdminGrpc.getServiceDescriptor().getMethods());
+    }
+
+    /** A new method is noted, unless it is added here: then it must change nothing. */
+    @Test
+    void whateverIsNotKnownToReadIsNoted() {
+        List<String> reading = new ArrayList<>();
+        for (MethodDescriptor<?, ?> method : AdminGrpc.getServiceDescriptor().getMethods()) {
+            if (!calls.row(method).note().mayChange()) {
+                reading.add(method.getBareMethodName());
+                continue;
+            }
+            Message answer = (Message) ((PrototypeMarshaller<?>) method.getResponseMarshaller()).getMessagePrototype();
+            assertThat(AuditEventFormatter.outcome(answer))
+                    .as(method.getBareMethodName())
+                    .isNotNull();
+        }
+
+        assertThat(reading)
+                .containsExactlyInAnyOrder(
+                        "DescribeReplica",
+                        "DescribeTopic",
+                        "DescribeGroup",
+                        "DescribeSettings",
+                        "DescribeCaller",
+                        "DescribeLeft",
+                        "ListTopics",
+                        "ListDeleted",
+                        "ListGroups",
+                        "ListClients",
+                        "ListDeadLetters",
+                        "ListTimers",
+                        "ListTransactions",
+                        "ListChanges",
+                        "CountTimers",
+                        "FindMessages",
+                        "ExplainMessage",
+                        "Scrub",
+                        // Encrypts, and keeps nothing.
+                        "SealSecret",
+                        // Between servers.
+                        "ReportStop",
+                        "ListChangedSettings",
+                        "NoteChange");
+    }
+
+    @Test
+    void aNoteSaysWhatIsChangedAndHow() {
+        AuditEventFormatter.AuditText altered = words(
+                        AdminGrpc.getAlterTopicMethod(),
+                        AlterTopicRequest.newBuilder()
+                                .setName("orders")
+                                .setRetentionMillis(7)
+                                .setChangedMillis(9)
+                                .build())
+                .orElseThrow();
+
+        assertThat(altered)
+                .isEqualTo(
+                        new AuditEventFormatter.AuditText("alter topic", "topic:orders", "retention millis 7", false));
+        assertThat(words(
+                        AdminGrpc.getSeekGroupMethod(),
+                        SeekGroupRequest.newBuilder().setDryRun(true).build()))
+                .isEmpty();
+        assertThat(words(AdminGrpc.getListMissingRightsMethod(), ListMissingRightsRequest.getDefaultInstance()))
+                .isEmpty();
+    }
+
+    @Test
+    void usersAndRightsAreToldWithoutSecrets() {
+        ByteString secret = ByteString.copyFromUtf8("sealed-secret");
+        ClusterSettings settings = ClusterSettings.newBuilder()
+                .setAccess(AccessMode.ACCESS_MODE_ON)
+                .addLockedKeys(secret)
+                .addUsers(User.newBuilder()
+                        .setName("root")
+                        .setSuperuser(true)
+                        .addSecrets(secret)
+                        .setMessagesIn(100))
+                .addNamespaces("shop")
+                .addGrants(Grant.newBuilder()
+                        .setUser("shop")
+                        .setAction(GrantedAction.GRANTED_ACTION_PUBLISH)
+                        .setResource("topic:orders"))
+                .build();
+
+        AuditEventFormatter.AuditText changed = words(
+                        AdminGrpc.getReplaceSettingsMethod(),
+                        ReplaceSettingsRequest.newBuilder()
+                                .setTable(SettingsTable.newBuilder().setContent(settings.toByteString()))
+                                .build())
+                .orElseThrow();
+
+        assertThat(changed.details())
+                .isEqualTo("access on, create user root, user root is a superuser, user root messages-in 100,"
+                        + " grant shop publish topic:orders, create namespace shop, key of the users' secrets");
+    }
+}

@@ -1,0 +1,132 @@
+package io.argosy.broker.protocol.admin;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.LoggerContext;
+import io.argosy.broker.leader.core.MonotonicScheduler;
+import java.time.Duration;
+import java.util.TreeMap;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+final class LogLevelOverridesTest {
+
+    private static final Duration TEN_MINUTES = Duration.ofMinutes(10);
+
+    private final LoggerContext loggers = new LoggerContext();
+    private final Logger leases = loggers.getLogger("io.argosy.broker.leader.leases.SubscriptionDispatcher");
+    private final Logger raft = loggers.getLogger("io.argosy.raft.node.ReplicaEventLoop");
+    private final Logger library = loggers.getLogger("io.grpc.Server");
+    private final TreeMap<Long, Runnable> due = new TreeMap<>();
+    private final LogLevelOverrides levels = new LogLevelOverrides(loggers, new MonotonicScheduler() {
+        @Override
+        public long nanoTime() {
+            return 0;
+        }
+
+        @Override
+        public Handle schedule(long delayNanos, Runnable action) {
+            due.put(delayNanos, action);
+            return () -> due.remove(delayNanos);
+        }
+    });
+
+    @BeforeEach
+    void asAtTheStart() {
+        loggers.getLogger(Logger.ROOT_LOGGER_NAME).setLevel(Level.INFO);
+    }
+
+    private void passTo(Duration time) {
+        while (!due.isEmpty() && due.firstKey() <= time.toNanos()) {
+            due.pollFirstEntry().getValue().run();
+        }
+    }
+
+    @Test
+    void aPartLogsMoreAndIsBackAfterTenMinutes() {
+        assertThat(levels.set("debug", "leases", TEN_MINUTES)).isEmpty();
+        passTo(TEN_MINUTES.minusSeconds(1));
+        assertThat(leases.isDebugEnabled()).isTrue();
+        assertThat(raft.isDebugEnabled()).isFalse();
+
+        passTo(TEN_MINUTES);
+
+        assertThat(leases.getEffectiveLevel()).isEqualTo(Level.INFO);
+    }
+
+    @Test
+    void theLaterCommandCountsAndTheLevelOfTheStartComesBack() {
+        assertThat(levels.set("debug", "raft", Duration.ofMinutes(1))).isEmpty();
+        assertThat(levels.set("trace", "raft", TEN_MINUTES)).isEmpty();
+
+        passTo(Duration.ofMinutes(1));
+        assertThat(raft.getEffectiveLevel()).isEqualTo(Level.TRACE);
+        passTo(TEN_MINUTES);
+        assertThat(raft.getEffectiveLevel()).isEqualTo(Level.INFO);
+    }
+
+    @Test
+    void aPartThatHasNotRunYetLogsMoreOnceItDoes() {
+        assertThat(levels.set("debug", "retention", TEN_MINUTES)).isEmpty();
+
+        assertThat(loggers.getLogger("io.argosy.broker.leader.retention.LogRetention")
+                        .isDebugEnabled())
+                .isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "broker."})
+    void everyBrokerComponentOfEarlierVersionsIsStillAccepted(String prefix) {
+        String components = "access admin audit classic command consume due feature filter group leader leading leases"
+                + " letters message metrics publish query queue quota registration release replicated retention rpc"
+                + " session settings share state stream topic upgrade waiting";
+
+        assertThat(components.split(" "))
+                .allSatisfy(name -> assertThat(levels.set("debug", prefix + name, TEN_MINUTES))
+                        .as(name)
+                        .isEmpty());
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "rpc, broker.protocol.rocketmq",
+        "due, broker.leader.timer",
+        "wire.classic, server.remoting",
+        "wire.classic, broker.protocol.remoting",
+        "wire.listener, server.listener",
+        "wire.onward, server.forwarding",
+        "wire.plane, server.rocketmq",
+        "wire.session, server.session"
+    })
+    void aFormerNameSelectsThePackageThatHasTheCodeNow(String component, String packageName) {
+        assertThat(levels.set("debug", component, TEN_MINUTES)).isEmpty();
+
+        assertThat(loggers.getLogger("io.argosy." + packageName).isDebugEnabled())
+                .isTrue();
+        assertThat(leases.isDebugEnabled()).isFalse();
+    }
+
+    @Test
+    void librariesAreLeftAlone() {
+        assertThat(levels.set("trace", "", TEN_MINUTES)).isEmpty();
+
+        assertThat(raft.isTraceEnabled()).isTrue();
+        assertThat(library.isDebugEnabled()).isFalse();
+    }
+
+    @Test
+    void whatMakesNoSenseIsRefusedWithWhatDoes() {
+        assertThat(levels.set("debug", "lease", TEN_MINUTES))
+                .contains(
+                        "there is no such component; use one of the components that have written log messages so far: broker, leader, leader.leases, raft, raft.node");
+        assertThat(levels.set("loud", "", TEN_MINUTES)).isPresent();
+        assertThat(levels.set("debug", "", Duration.ZERO)).isPresent();
+        assertThat(levels.set("debug", "", Duration.ofHours(25))).isPresent();
+        assertThat(due).isEmpty();
+    }
+}

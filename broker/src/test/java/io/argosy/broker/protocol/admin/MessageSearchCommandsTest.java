@@ -1,0 +1,123 @@
+package io.argosy.broker.protocol.admin;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.leader.access.AccessAuditor;
+import io.argosy.broker.log.search.MessageHistory;
+import io.argosy.broker.log.search.MessageSearch;
+import io.argosy.broker.log.search.MessageSearchQuery;
+import io.argosy.broker.state.store.InMemoryStateStore;
+import io.argosy.proto.v1.AdminCode;
+import io.argosy.proto.v1.ClusterSettings;
+import io.argosy.proto.v1.FindMessagesRequest;
+import io.argosy.proto.v1.FindMessagesResponse;
+import io.argosy.raft.RaftNode.NotCommittedException;
+import io.argosy.wire.access.AccessTable;
+import io.grpc.Context;
+import io.grpc.Status;
+import io.grpc.stub.StreamObserver;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+import org.junit.jupiter.api.Test;
+
+class MessageSearchCommandsTest {
+
+    private static final MessageSearch.Page NOTHING = new MessageSearch.Page(List.of(), "", 0, 0, "1:0");
+
+    /** With the cluster secret. */
+    private static final AdminCaller SOMEONE = new AdminCaller(
+            "", "admin", "127.0.0.1:1", true, false, AccessTable.ofPermissions(ClusterSettings.getDefaultInstance()));
+
+    private final LeaderUnderTest leader = new LeaderUnderTest(new InMemoryStateStore());
+
+    private MessageSearchCommands commands(Supplier<MessageSearch.Page> search) {
+        return new MessageSearchCommands(
+                leader.topics,
+                new AdminDependencies.MessageLookup() {
+                    @Override
+                    public MessageSearch.Page find(MessageSearchQuery query) {
+                        return search.get();
+                    }
+
+                    @Override
+                    public MessageHistory life(String id, String group) {
+                        return new MessageHistory(Optional.empty(), List.of(), List.of(), true, 0);
+                    }
+                },
+                new AccessAuditor(InstantSource.system()));
+    }
+
+    private static CompletableFuture<FindMessagesResponse> find(MessageSearchCommands commands) {
+        CompletableFuture<FindMessagesResponse> answer = new CompletableFuture<>();
+        StreamObserver<FindMessagesResponse> answers = new StreamObserver<>() {
+            @Override
+            public void onNext(FindMessagesResponse value) {
+                answer.complete(value);
+            }
+
+            @Override
+            public void onError(Throwable failure) {
+                answer.completeExceptionally(failure);
+            }
+
+            @Override
+            public void onCompleted() {}
+        };
+        SOMEONE.in(Context.current())
+                .run(() -> commands.find(
+                        FindMessagesRequest.newBuilder().setMessageId("x").build(), answers));
+        return answer;
+    }
+
+    /** Callers repeat a call that was turned away, and none that was refused. */
+    private static void assertTurnedAway(CompletableFuture<FindMessagesResponse> answer) {
+        assertThatThrownBy(answer::join)
+                .satisfies(failure ->
+                        assertThat(Status.fromThrowable(failure).getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED));
+    }
+
+    @Test
+    void searchesBeyondTwoAreTurnedAwayUntilThereIsRoom() throws InterruptedException {
+        CountDownLatch begun = new CountDownLatch(2);
+        CountDownLatch end = new CountDownLatch(1);
+        MessageSearchCommands commands = commands(() -> {
+            begun.countDown();
+            await(end);
+            return NOTHING;
+        });
+        // On two cores, the common pool may have only one thread.
+        Executor ownThread = task -> new Thread(task, "search").start();
+        List<CompletableFuture<FindMessagesResponse>> first = List.of(
+                CompletableFuture.supplyAsync(() -> find(commands).join(), ownThread),
+                CompletableFuture.supplyAsync(() -> find(commands).join(), ownThread));
+        begun.await();
+
+        assertTurnedAway(find(commands));
+        end.countDown();
+
+        first.forEach(answer -> assertThat(answer.join().getEnd()).isEqualTo("1:0"));
+        assertThat(find(commands).join().getStatus().getCode()).isEqualTo(AdminCode.ADMIN_CODE_OK);
+    }
+
+    private static void await(CountDownLatch latch) {
+        try {
+            latch.await();
+        } catch (InterruptedException e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    @Test
+    void aReplicaThatGetsItsLogAnewTurnsSearchesAway() {
+        assertTurnedAway(find(commands(() -> {
+            throw new NotCommittedException("a snapshot takes the place of the log");
+        })));
+    }
+}

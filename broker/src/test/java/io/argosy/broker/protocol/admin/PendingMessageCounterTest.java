@@ -1,0 +1,84 @@
+package io.argosy.broker.protocol.admin;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Timestamp;
+import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.protocol.admin.PendingMessageCounter.Accuracy;
+import io.argosy.broker.protocol.admin.PendingMessageCounter.DelayedCount;
+import io.argosy.broker.state.command.RaiseFeatureLevel;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.store.InMemoryStateStore;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.Message;
+import io.argosy.proto.v2.MessageType;
+import io.argosy.proto.v2.Resource;
+import io.argosy.proto.v2.SendMessageRequest;
+import io.argosy.proto.v2.SystemProperties;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** With a budget of one lookup, a scan visits at most 20 rows. */
+final class PendingMessageCounterTest {
+
+    private static final long HOUR_MILLIS = 3_600_000;
+
+    private final LeaderUnderTest leader = new LeaderUnderTest(new InMemoryStateStore());
+    private final PendingMessageCounter counts = new PendingMessageCounter(leader.waiting, 1);
+
+    @BeforeEach
+    void enableFeatures() {
+        leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, 1, EXACT", "20, 20, INCLUDES_RECALLED", "25, 20, TRUNCATED"})
+    void theHistogramStopsAtItsRowBudgetAndSaysSo(int sent, int expected, Accuracy expectedAccuracy) {
+        send(sent, MessageType.DELAY);
+        AtomicInteger counted = new AtomicInteger();
+
+        Accuracy accuracy = counts.perSpan(leader.nowMillis.get(), HOUR_MILLIS, 2, span -> counted.incrementAndGet());
+
+        assertThat(counted).hasValue(expected);
+        assertThat(accuracy).isEqualTo(expectedAccuracy);
+        assertThat(counts.caveats(accuracy, counts.delayed()).contains("may be too low"))
+                .isEqualTo(sent > expected);
+    }
+
+    @Test
+    void theTotalIsAnUpperBoundWhenHalfMessagesExceedTheRowBudget() {
+        send(3, MessageType.DELAY);
+        send(20, MessageType.TRANSACTION);
+        assertThat(counts.delayed()).isEqualTo(new DelayedCount(3, false));
+        assertThat(counts.caveats(Accuracy.EXACT, counts.delayed())).isEmpty();
+
+        send(2, MessageType.TRANSACTION);
+
+        assertThat(counts.delayed()).isEqualTo(new DelayedCount(5, true));
+        assertThat(counts.caveats(Accuracy.EXACT, counts.delayed()))
+                .contains("also includes some transactional messages");
+    }
+
+    private void send(int count, MessageType type) {
+        for (int i = 0; i < count; i++) {
+            SystemProperties.Builder system = SystemProperties.newBuilder()
+                    .setMessageId("message-" + leader.waiting.totals().messages())
+                    .setMessageType(type);
+            if (type == MessageType.DELAY) {
+                system.setDeliveryTimestamp(
+                        Timestamp.newBuilder().setSeconds((leader.nowMillis.get() + HOUR_MILLIS) / 1000));
+            }
+            SendMessageRequest request = SendMessageRequest.newBuilder()
+                    .addMessages(Message.newBuilder()
+                            .setTopic(Resource.newBuilder().setName("orders"))
+                            .setSystemProperties(system)
+                            .setBody(ByteString.copyFromUtf8("body")))
+                    .build();
+            assertThat(leader.send(request).getStatus().getCode()).isEqualTo(Code.OK);
+        }
+    }
+}

@@ -1,0 +1,344 @@
+package io.argosy.broker.protocol.registration;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.argosy.broker.leader.access.ClientNamespaces;
+import io.argosy.namesrv.registration.RoutesService;
+import io.argosy.namesrv.route.GroupFencingToken;
+import io.argosy.namesrv.route.ReplicaRegistration;
+import io.argosy.namesrv.route.RouteTable;
+import io.argosy.namesrv.route.RouteTableSource;
+import io.argosy.proto.v1.AutoCreate;
+import io.argosy.proto.v1.GroupRetries;
+import io.argosy.proto.v1.ReplicaAddress;
+import io.argosy.proto.v1.SeparateNamespaces;
+import io.argosy.proto.v1.TopicRoute;
+import io.argosy.proto.v2.MessageType;
+import io.argosy.server.config.HostPort;
+import io.argosy.wire.auth.ClusterSecret;
+import io.argosy.wire.auth.PeerAuthenticator;
+import io.argosy.wire.auth.PeerProver;
+import io.argosy.wire.grpc.PeerEndpoints;
+import io.argosy.wire.route.GrpcClientType;
+import io.argosy.wire.route.RouteEncoder;
+import io.argosy.wire.route.RouteSource;
+import io.argosy.wire.route.RouteSource.BrokerGroup;
+import io.argosy.wire.route.TopicPlacementPolicy;
+import io.grpc.Server;
+import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+final class BrokerGroupRouteCacheTest {
+
+    private static final ClusterSecret SECRET =
+            ClusterSecret.of("a secret of the cluster".getBytes(StandardCharsets.UTF_8));
+
+    private RouteTable table = new RouteTable(Duration.ofMinutes(2));
+    private long nowNanos;
+    private Server nameServer;
+    private BrokerGroupRouteCache others;
+
+    /** Groups that register as programs do that know no hash. */
+    private final Set<String> older = new HashSet<>();
+
+    @TempDir
+    private Path dataDirectory;
+
+    @BeforeEach
+    void start() throws Exception {
+        NettyServerBuilder builder =
+                PeerEndpoints.listener(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 1 << 20);
+        new PeerAuthenticator(SECRET, new SecureRandom(), System::nanoTime).guard(builder);
+        nameServer = builder.addService(new RoutesService(table)).build().start();
+        others = new BrokerGroupRouteCache(
+                "g2",
+                1,
+                List.of(new HostPort("127.0.0.1", nameServer.getPort())),
+                new PeerProver(SECRET, "g2/1", new SecureRandom(), Duration.ofSeconds(10)),
+                Duration.ofMillis(50),
+                dataDirectory);
+    }
+
+    /** Restarts the broker and the name server, which forgets all broker groups. */
+    private void restartBoth() throws Exception {
+        stop();
+        table = new RouteTable(Duration.ofMinutes(2));
+        start();
+        connect();
+    }
+
+    /** A request has one second, which the handshakes of a new connection can exceed on a busy machine. */
+    private void connect() {
+        others.refresh(() -> {});
+        await().until(() -> others.maybeWithSettings().isPresent());
+    }
+
+    @AfterEach
+    void stop() {
+        others.close();
+        nameServer.shutdownNow();
+    }
+
+    private RouteTable.RegistrationSession register(String group, long version, boolean autoCreate, String... topics) {
+        return register(group, SeparateNamespaces.getDefaultInstance(), version, autoCreate, topics);
+    }
+
+    private RouteTable.RegistrationSession register(
+            String group, SeparateNamespaces settings, long version, boolean autoCreate, String... topics) {
+        RouteTable.RegistrationSession session = table.open();
+        session.full(
+                new ReplicaRegistration(
+                        1,
+                        new GroupFencingToken(group, new UUID(7, group.hashCode()), 0, 3, Optional.of(1)),
+                        List.of(ReplicaAddress.newBuilder()
+                                .setReplicaId(1)
+                                .setClientHost("127.0.0.1")
+                                .setClientPort(4711)
+                                .setAdminHost("127.0.0.1")
+                                .setAdminPort(4713)
+                                .setCreatesByHash(!older.contains(group))
+                                .build()),
+                        version,
+                        Stream.of(topics)
+                                .map(name -> TopicRoute.newBuilder()
+                                        .setName(name)
+                                        .setQueueCount(4)
+                                        .addAcceptMessageTypes(
+                                                name.startsWith("fifo")
+                                                        ? MessageType.FIFO_VALUE
+                                                        : MessageType.NORMAL_VALUE)
+                                        .build())
+                                .toList(),
+                        AutoCreate.newBuilder()
+                                .setEnabled(autoCreate)
+                                .setQueueCount(8)
+                                .build(),
+                        0,
+                        0,
+                        settings,
+                        List.of(GroupRetries.newBuilder()
+                                .setGroup("late")
+                                .addBegunTopics("orders")
+                                .build()),
+                        false),
+                nowNanos);
+        return session;
+    }
+
+    private Optional<String> whyNotHere(String topic) throws Exception {
+        CompletableFuture<Optional<String>> reason = new CompletableFuture<>();
+        others.checkCreation(topic, reason::complete);
+        return reason.get(60, TimeUnit.SECONDS);
+    }
+
+    @Test
+    void theOtherGroupsAndTheirTopicsAreKnownAndKeptWhileNoNameServerAnswers() {
+        register("g1", 1, true, "orders");
+        register("g2", 1, true, "own");
+
+        others.start();
+
+        await().atMost(Duration.ofSeconds(60))
+                .untilAsserted(() -> assertThat(others.places("orders")).hasSize(1));
+        assertThat(others.groups())
+                .singleElement()
+                .satisfies(group -> assertThat(group.name()).isEqualTo("g1"));
+        assertThat(others.places("own")).isEmpty();
+        assertThat(others.own()).isPresent();
+        register("g1", 2, true, "orders", "bills");
+        await().atMost(Duration.ofSeconds(60))
+                .untilAsserted(() -> assertThat(others.places("bills")).hasSize(1));
+        nameServer.shutdownNow();
+        assertThat(others.places("orders").get(0).queueCount()).isEqualTo(4);
+    }
+
+    /** A new group need not wait for them: their admin ports may be out of its reach. */
+    @Test
+    void groupsWithoutSettingsAreKnownFromNameServers() {
+        assertThat(others.maybeWithSettings()).as("no name server has answered").isEmpty();
+        register("g1", new ClientNamespaces().toProto(), 1, true);
+        register("g3", 1, true); // An older program, which does not tell.
+
+        others.start();
+
+        await().atMost(Duration.ofSeconds(60))
+                .untilAsserted(() -> assertThat(others.maybeWithSettings())
+                        .hasValueSatisfying(groups -> assertThat(groups)
+                                .singleElement()
+                                .satisfies(group -> assertThat(group.name()).isEqualTo("g3"))));
+        register("g3", new ClientNamespaces().toProto(), 1, true);
+        await().atMost(Duration.ofSeconds(60))
+                .untilAsserted(() -> assertThat(others.maybeWithSettings()).contains(List.of()));
+        register("g1", SeparateNamespaces.newBuilder().setVersion(1).build(), 1, true);
+        await().atMost(Duration.ofSeconds(60))
+                .untilAsserted(() -> assertThat(others.maybeWithSettings())
+                        .hasValueSatisfying(groups -> assertThat(groups).hasSize(1)));
+    }
+
+    @Test
+    void aTopicThatAnotherGroupHasGotJustNowIsNotCreatedHere() throws Exception {
+        connect();
+        register("g3", 1, true, "orders");
+
+        assertThat(whyNotHere("orders"))
+                .contains("it is hosted on broker group g3 (127.0.0.1:4711): refresh its route");
+        String topic = topicOf("g2", "g3");
+        assertThat(whyNotHere(topic)).isEmpty();
+        register("g3", 2, true, "orders", topic);
+        assertThat(whyNotHere(topic)).isPresent();
+    }
+
+    @Test
+    void aFifoTopicIsNotCreatedAgainWhileItsBrokerGroupIsUnknownToTheNameServer() throws Exception {
+        connect();
+        register("g1", 1, true, "fifo-steps", "orders");
+        assertThat(whyNotHere("fifo-steps")).isPresent();
+
+        table.expire(nowNanos + Duration.ofDays(2).toNanos());
+        assertThat(whyNotHere("fifo-steps").orElseThrow()).contains("FIFO topic of broker group g1");
+        restartBoth();
+
+        assertThat(whyNotHere("fifo-steps").orElseThrow()).contains("FIFO topic of broker group g1");
+        assertThat(whyNotHere("orders")).isEmpty();
+        assertThat(whyNotHere("fifo-new")).isEmpty();
+    }
+
+    @Test
+    void aFifoTopicCanBeCreatedAgainOnceItsBrokerGroupHasDeletedIt() throws Exception {
+        connect();
+        register("g1", 1, false, "fifo-steps");
+        assertThat(whyNotHere("fifo-steps")).isPresent();
+
+        register("g1", 2, false);
+        assertThat(whyNotHere("fifo-steps")).isEmpty();
+        restartBoth();
+
+        assertThat(whyNotHere("fifo-steps")).isEmpty();
+    }
+
+    @Test
+    void theReadersOfADeadGroupAreKnownOnceItsTopicsAreCreatedElsewhere() throws Exception {
+        connect();
+        register("g1", 1, true, "orders");
+        for (int minutes = 0; minutes < 10; minutes++) {
+            nowNanos += Duration.ofMinutes(1).toNanos();
+            register("g1", 1, true, "orders");
+        }
+        assertThat(whyNotHere("orders")).isPresent();
+        assertThat(others.formerReaders("orders")).isEmpty();
+
+        table.expire(nowNanos + Duration.ofMinutes(3).toNanos());
+
+        assertThat(whyNotHere("orders")).isEmpty();
+        assertThat(others.formerReaders("orders")).containsExactly("late");
+        assertThat(others.formerReaders("bills")).isEmpty();
+    }
+
+    /** During an election a replica knows of no other one. */
+    @Test
+    void theOwnGroupWithoutALeaderIsDeadOnlyIfTheNameServerSaysSo() throws Exception {
+        BrokerGroup alone = new BrokerGroup("g2", Optional.empty(), 3, Optional.empty(), List.of(), Optional.empty());
+        ClusterRoutes routes = new ClusterRoutes(
+                new RouteSource() {
+                    @Override
+                    public List<BrokerGroup> groups() {
+                        return List.of(alone);
+                    }
+
+                    @Override
+                    public List<TopicQueues> places(String topic) {
+                        return List.of(new TopicQueues(alone, 1, List.of()));
+                    }
+                },
+                others);
+        assertThat(routes.places("t").get(0).group().available()).isTrue();
+
+        connect();
+        RouteTable.RegistrationSession session = register("g2", 1, true);
+        whyNotHere("t");
+        assertThat(routes.groups().get(0).available()).isTrue();
+
+        session.closed();
+        whyNotHere("t");
+        assertThat(routes.places("t").get(0).group().available()).isFalse();
+    }
+
+    /** One that routes send to the first of the two groups. */
+    private static String topicOf(String first, String other) {
+        return IntStream.range(0, 100)
+                .mapToObj(number -> "new" + number)
+                .filter(topic -> TopicPlacementPolicy.order(topic, List.of(first, other), name -> name)
+                        .get(0)
+                        .equals(first))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    @Test
+    void unknownTopicsAreCreatedWhereRoutesSendTheirFirstMessage() throws Exception {
+        connect();
+        register("g0", 1, false);
+        assertThat(whyNotHere(topicOf("g0", "g2"))).isEmpty();
+
+        register("g1", 1, true);
+
+        assertThat(whyNotHere(topicOf("g1", "g2")))
+                .contains("it is being created in broker group g1 (127.0.0.1:4711): refresh its route");
+        assertThat(whyNotHere(topicOf("g2", "g1"))).isEmpty();
+    }
+
+    /** An older replica refuses the first message if a group with an earlier name creates topics. */
+    @Test
+    void whileAnyReplicaIsOlderNameServersAndBrokersChooseTheFirstGroupByName() throws Exception {
+        connect();
+        RouteEncoder nameServerRoutes = new RouteEncoder(new RouteTableSource(table));
+        String topic = topicOf("g2", "g1");
+        register("g0", 1, false);
+        register("g1", 1, true);
+        register("g2", 1, true);
+
+        for (String group : List.of("g0", "g1", "g2")) {
+            older.add(group);
+            register(group, 1, !group.equals("g0"));
+            assertThat(nameServerRoutes.places(topic, GrpcClientType.JAVA))
+                    .extracting(place -> place.group().name())
+                    .containsExactly("g1");
+            assertThat(whyNotHere(topic))
+                    .hasValueSatisfying(why -> assertThat(why).contains("broker group g1"));
+            assertThat(others.createsByName(1)).isEqualTo(group.equals("g2"));
+
+            older.clear();
+            register(group, 1, !group.equals("g0"));
+            assertThat(nameServerRoutes.places(topic, GrpcClientType.JAVA))
+                    .extracting(place -> place.group().name())
+                    .containsExactly("g2");
+            assertThat(whyNotHere(topic)).isEmpty();
+        }
+    }
+
+    @Test
+    void withoutANameServerThatAnswersTopicsAreCreatedAsBefore() throws Exception {
+        nameServer.shutdownNow().awaitTermination();
+
+        assertThat(whyNotHere("new")).isEmpty();
+    }
+}

@@ -1,0 +1,371 @@
+package io.argosy.broker.protocol.registration;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.argosy.broker.state.topic.TopicCatalog;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.namesrv.registration.RegistrationService;
+import io.argosy.namesrv.route.GroupRoute;
+import io.argosy.namesrv.route.RouteTable;
+import io.argosy.proto.v1.EncryptionInfo;
+import io.argosy.proto.v1.GroupRetries;
+import io.argosy.proto.v1.RegistrationAck;
+import io.argosy.proto.v1.RegistrationGrpc;
+import io.argosy.proto.v1.RegistrationUpdate;
+import io.argosy.proto.v1.ReplicaAddress;
+import io.argosy.proto.v1.SeparateNamespaces;
+import io.argosy.server.config.HostPort;
+import io.argosy.wire.auth.ClusterSecret;
+import io.argosy.wire.auth.PeerAuthenticator;
+import io.argosy.wire.auth.PeerProver;
+import io.argosy.wire.grpc.PeerEndpoints;
+import io.grpc.Server;
+import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import io.grpc.stub.StreamObserver;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+final class NameServerRegistrarTest {
+
+    private static final ClusterSecret SECRET =
+            ClusterSecret.of("a secret of the cluster".getBytes(StandardCharsets.UTF_8));
+    private static final int BYTES_MAX = 64 << 20;
+    private static final UUID GROUP = new UUID(1, 2);
+
+    @TempDir
+    Path folder;
+
+    private final List<AutoCloseable> started = new ArrayList<>();
+    private final FakeTopics topics = new FakeTopics();
+    private final AtomicReference<List<GroupRetries>> retries = new AtomicReference<>(List.of());
+    private final AtomicReference<Optional<ReportedRaftState>> standing =
+            new AtomicReference<>(Optional.of(new ReportedRaftState("g1", GROUP, 0, 3, true)));
+
+    @AfterEach
+    void stop() throws Exception {
+        for (int i = started.size() - 1; i >= 0; i--) {
+            started.get(i).close();
+        }
+    }
+
+    @Test
+    void everyNameServerLearnsTheTopicsAndTheLeader() throws Exception {
+        topics.create("orders");
+        NameServer first = nameServer(0);
+        NameServer second = nameServer(0);
+
+        registrar(first.address(), second.address());
+
+        for (NameServer server : List.of(first, second)) {
+            await().untilAsserted(() ->
+                    assertThat(server.table().placements("orders")).hasSize(1));
+            assertThat(group(server).leader()).contains(1);
+            assertThat(group(server).autoCreate().getQueueCount()).isEqualTo(8);
+        }
+    }
+
+    @Test
+    void changesOfTopicsAndLeadershipAreToldAtOnce() throws Exception {
+        NameServer server = nameServer(0);
+        NameServerRegistrar registrar = registrar(server.address());
+        await().until(() -> server.table().groups().size() == 1);
+
+        topics.create("orders");
+        topics.create("bills");
+        topics.delete("orders");
+        await().untilAsserted(() -> {
+            assertThat(server.table().placements("bills")).hasSize(1);
+            assertThat(server.table().placements("orders")).isEmpty();
+        });
+        standing.set(Optional.of(new ReportedRaftState("g1", GROUP, 0, 4, false)));
+        registrar.standingChanged();
+
+        await().untilAsserted(() -> assertThat(group(server).term()).isEqualTo(4));
+        assertThat(group(server).leader()).isEmpty();
+    }
+
+    @Test
+    void rulesOfConsumerGroupsAreToldWhenTheyChange() throws Exception {
+        NameServer server = nameServer(0);
+        registrar(server.address());
+        await().until(() -> server.table().groups().size() == 1);
+
+        GroupRetries own = GroupRetries.newBuilder()
+                .setGroup("billing")
+                .setAttempts(3)
+                .addDelaysMillis(100)
+                .build();
+        retries.set(List.of(own));
+
+        await().untilAsserted(
+                        () -> assertThat(server.table().retries("billing")).contains(own));
+        assertThat(server.table().retries("stock")).isEmpty();
+    }
+
+    @Test
+    void nameServerThatStartsAnewKnowsEverythingAgain() throws Exception {
+        topics.create("orders");
+        NameServer before = nameServer(0);
+        registrar(before.address());
+        await().until(() -> !before.table().placements("orders").isEmpty());
+
+        before.close();
+        topics.create("bills");
+        NameServer after = nameServer(before.address().port());
+
+        await().untilAsserted(
+                        () -> assertThat(after.table().placements("orders")).hasSize(1));
+        assertThat(after.table().placements("bills")).hasSize(1);
+    }
+
+    @Test
+    void nothingIsRegisteredBeforeTheGroupIsBorn() throws Exception {
+        standing.set(Optional.empty());
+        NameServer server = nameServer(0);
+        NameServerRegistrar registrar = registrar(server.address());
+
+        standing.set(Optional.of(new ReportedRaftState("g1", GROUP, 0, 1, false)));
+        registrar.standingChanged();
+
+        await().until(() -> server.table().groups().size() == 1);
+        assertThat(server.updates().get(0).hasFull()).isTrue();
+    }
+
+    @Test
+    void whoIsRemovedFromItsGroupIsNoLongerRegistered() throws Exception {
+        NameServer server = nameServer(0);
+        registrar(server.address());
+        await().until(() -> server.table().groups().size() == 1);
+
+        standing.set(Optional.empty());
+
+        await().until(() -> group(server).replicas().stream().noneMatch(replica -> replica.connected()));
+    }
+
+    @Test
+    void heartbeatsStayLightWithFiftyThousandTopics() throws Exception {
+        for (int i = 0; i < 50_000; i++) {
+            topics.create("topic-with-a-rather-long-name-" + i);
+        }
+        NameServer server = nameServer(0);
+        registrar(server.address());
+        await().atMost(Duration.ofSeconds(60))
+                .until(() -> server.updates().stream()
+                                .filter(RegistrationUpdate::hasHeartbeat)
+                                .count()
+                        >= 3);
+
+        List<RegistrationUpdate> updates = List.copyOf(server.updates());
+        assertThat(updates.get(0).getFull().getTopicsCount()).isEqualTo(50_000);
+        assertThat(updates.subList(1, updates.size()))
+                .allSatisfy(update -> assertThat(update.getSerializedSize()).isLessThan(100));
+    }
+
+    @Test
+    void topicsThatChangeDuringRegistrationAreNotLost() throws Exception {
+        NameServer server = nameServer(0);
+        registrar(server.address());
+
+        for (int i = 0; i < 10_000; i++) {
+            topics.create("t" + i);
+        }
+
+        await().atMost(Duration.ofSeconds(60)).untilAsserted(() -> {
+            assertThat(group(server).topicCount()).isEqualTo(10_000);
+            assertThat(group(server).topicsVersion()).isEqualTo(10_000);
+        });
+    }
+
+    /** The stranger is connected first and asks at once. */
+    @Test
+    void afterItsStartANameServerGivesANameToTheGroupThatHadItBefore() throws Exception {
+        NameServer before = nameServer(0);
+        NameServerRegistrar owner = registrar(before.address());
+        await().until(() -> owner.isAcceptedBy(before.address().toString()));
+        ReportedRaftState other = new ReportedRaftState("g1", new UUID(9, 9), 0, 1, true);
+        NameServerRegistrar stranger = registrar(() -> Optional.of(other), 10_999, "stranger", before.address());
+        await().until(() -> stranger.rejectionAtStart().isPresent());
+        owner.close();
+        before.close();
+
+        NameServer after = nameServer(before.address().port(), OptionalLong.of(System.nanoTime()));
+        await().until(() -> stranger.nameServers().get(0).detail().contains("has just started"));
+        NameServerRegistrar again = registrar(after.address());
+
+        await().until(() -> again.isAcceptedBy(after.address().toString()));
+        assertThat(group(after).groupUuid()).isEqualTo(GROUP);
+    }
+
+    private static GroupRoute group(NameServer server) {
+        assertThat(server.table().groups()).hasSize(1);
+        return server.table().groups().get(0);
+    }
+
+    private NameServerRegistrar registrar(HostPort... nameServers) {
+        return registrar(standing::get, 10911, "broker-1", nameServers);
+    }
+
+    private NameServerRegistrar registrar(
+            Supplier<Optional<ReportedRaftState>> who, int clientPort, String dataFolder, HostPort... nameServers) {
+        NameServerRegistrar registrar = new NameServerRegistrar(
+                new RegistrarConfig(
+                        1, 4711, TopicCatalog.AutoCreate.DEFAULT, List.of(nameServers), Duration.ofMillis(50)),
+                () -> List.of(ReplicaAddress.newBuilder()
+                        .setReplicaId(1)
+                        .setClientHost("127.0.0.1")
+                        .setClientPort(clientPort)
+                        .build()),
+                topics,
+                SeparateNamespaces::getDefaultInstance,
+                retries::get,
+                who,
+                new RegistrationAgeTracker(dataFolder(dataFolder), System::nanoTime, InstantSource.system()),
+                new PeerProver(SECRET, "g1/1", new SecureRandom(), Duration.ofSeconds(5)));
+        started.add(registrar);
+        registrar.start();
+        return registrar;
+    }
+
+    private Path dataFolder(String name) {
+        try {
+            return Files.createDirectories(folder.resolve(name));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private NameServer nameServer(int port) throws Exception {
+        return nameServer(port, OptionalLong.empty());
+    }
+
+    private NameServer nameServer(int port, OptionalLong startNanos) throws Exception {
+        RouteTable table = new RouteTable(Duration.ofMinutes(2), startNanos);
+        List<RegistrationUpdate> updates = new CopyOnWriteArrayList<>();
+        NettyServerBuilder builder =
+                PeerEndpoints.listener(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), BYTES_MAX);
+        new PeerAuthenticator(SECRET, new SecureRandom(), System::nanoTime).guard(builder);
+        Server server = builder.addService(new Recording(
+                        new RegistrationService(table, System::nanoTime, EncryptionInfo::getDefaultInstance), updates))
+                .build()
+                .start();
+        NameServer nameServer = new NameServer(server, new HostPort("127.0.0.1", server.getPort()), table, updates);
+        started.add(nameServer);
+        return nameServer;
+    }
+
+    private record NameServer(Server server, HostPort address, RouteTable table, List<RegistrationUpdate> updates)
+            implements AutoCloseable {
+        @Override
+        public void close() {
+            server.shutdownNow();
+            await().atMost(Duration.ofSeconds(60)).until(server::isTerminated);
+        }
+    }
+
+    /** A name server that remembers what it was told. */
+    private static final class Recording extends RegistrationGrpc.RegistrationImplBase {
+        private final RegistrationService service;
+        private final List<RegistrationUpdate> updates;
+
+        Recording(RegistrationService service, List<RegistrationUpdate> updates) {
+            this.service = service;
+            this.updates = updates;
+        }
+
+        @Override
+        public StreamObserver<RegistrationUpdate> register(StreamObserver<RegistrationAck> answers) {
+            StreamObserver<RegistrationUpdate> inner = service.register(answers);
+            return new StreamObserver<>() {
+                @Override
+                public void onNext(RegistrationUpdate update) {
+                    updates.add(update);
+                    inner.onNext(update);
+                }
+
+                @Override
+                public void onError(Throwable failure) {
+                    inner.onError(failure);
+                }
+
+                @Override
+                public void onCompleted() {
+                    inner.onCompleted();
+                }
+            };
+        }
+    }
+
+    private static final class FakeTopics implements TopicCatalog {
+        private final TreeMap<String, TopicView> byName = new TreeMap<>();
+        private final List<Consumer<Change>> listeners = new CopyOnWriteArrayList<>();
+        private long version;
+
+        void create(String name) {
+            Change change;
+            synchronized (this) {
+                TopicView topic = new TopicView(name, byName.size() + 1, 8, Duration.ofDays(3));
+                byName.put(name, topic);
+                change = new Change.Created(topic, ++version);
+            }
+            listeners.forEach(listener -> listener.accept(change));
+        }
+
+        void delete(String name) {
+            Change change;
+            synchronized (this) {
+                byName.remove(name);
+                change = new Change.Deleted(name, ++version);
+            }
+            listeners.forEach(listener -> listener.accept(change));
+        }
+
+        @Override
+        public synchronized Optional<TopicView> topic(String name) {
+            return Optional.ofNullable(byName.get(name));
+        }
+
+        @Override
+        public synchronized Optional<TopicView> topic(int topicId) {
+            return byName.values().stream()
+                    .filter(topic -> topic.topicId() == topicId)
+                    .findFirst();
+        }
+
+        @Override
+        public synchronized List<TopicView> all() {
+            return List.copyOf(byName.values());
+        }
+
+        @Override
+        public synchronized long version() {
+            return version;
+        }
+
+        @Override
+        public void onChange(Consumer<Change> listener) {
+            listeners.add(listener);
+        }
+    }
+}

@@ -1,0 +1,389 @@
+package io.argosy.broker.protocol.remoting;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.withinPercentage;
+
+import com.google.protobuf.ByteString;
+import io.argosy.proto.v1.AdminGrpc;
+import io.argosy.proto.v1.ClassicGrpc;
+import io.argosy.proto.v1.ClientInfo;
+import io.argosy.proto.v1.CreateTopicRequest;
+import io.argosy.proto.v1.CreateTopicResponse;
+import io.argosy.proto.v1.DescribeGroupRequest;
+import io.argosy.proto.v1.DescribeGroupResponse;
+import io.argosy.proto.v1.DescribeTopicRequest;
+import io.argosy.proto.v1.DescribeTopicResponse;
+import io.argosy.proto.v1.GroupFilter;
+import io.argosy.proto.v1.ListClientsRequest;
+import io.argosy.proto.v1.ListClientsResponse;
+import io.argosy.proto.v1.ListGroupsRequest;
+import io.argosy.proto.v1.ListGroupsResponse;
+import io.argosy.proto.v1.PausedGroup;
+import io.argosy.proto.v1.QueueInfo;
+import io.argosy.proto.v1.TopicInfo;
+import io.argosy.proto.v1.TopicType;
+import io.argosy.proto.v1.WatchMembersRequest;
+import io.argosy.proto.v1.WatchMembersResponse;
+import io.argosy.proto.v2.Message;
+import io.argosy.proto.v2.MessagingServiceGrpc;
+import io.argosy.proto.v2.TelemetryCommand;
+import io.argosy.server.remoting.RemotingFrame;
+import io.argosy.server.remoting.RemotingJson;
+import io.argosy.server.remoting.RemotingResponseCode;
+import io.argosy.server.remoting.RequestCode;
+import io.argosy.wire.grpc.RawBytesMarshaller;
+import io.argosy.wire.protocol.Statuses;
+import io.argosy.wire.route.RouteSource;
+import io.grpc.ServerInterceptors;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.stub.StreamObserver;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** What {@code mqadmin} and the dashboard are told by the leader, which is replica 1. */
+@Timeout(60)
+class AdminQueryHandlerTest {
+
+    private static final String OFFSET_ID = new OffsetMessageIds.Id(HostAddress.NONE, 7).text();
+
+    private final Admin admin = new Admin();
+    private TestDoor door;
+    private TestDoor.Client tool;
+
+    @BeforeEach
+    void start() throws Exception {
+        door = open(1);
+        tool = door.connect();
+    }
+
+    private TestDoor open(int replica) throws Exception {
+        List<ServerServiceDefinition> services = Stream.of(admin, new Leader(), new Telemetry())
+                .map(service ->
+                        ServerInterceptors.useMarshalledMessages(service.bindService(), RawBytesMarshaller.INSTANCE))
+                .toList();
+        return TestDoor.open(replica, services, new Stored());
+    }
+
+    @AfterEach
+    void stop() throws Exception {
+        tool.close();
+        door.close();
+    }
+
+    private static <A> void answer(StreamObserver<A> call, A answer) {
+        call.onNext(answer);
+        call.onCompleted();
+    }
+
+    private static final class Admin extends AdminGrpc.AdminImplBase {
+
+        volatile long written;
+        volatile TopicType created = TopicType.UNRECOGNIZED;
+
+        /** A page for each client. */
+        @Override
+        public void listClients(ListClientsRequest request, StreamObserver<ListClientsResponse> call) {
+            List<ClientInfo> left = Stream.of(
+                            client("a@g", "g", "JAVA", "4.9.8"),
+                            client("a@producer:other", "", "JAVA", "4.9.8"),
+                            client("b@producer:p", "", "GO", "4.5.2"))
+                    .filter(client ->
+                            request.getGroup().isEmpty() || request.getGroup().equals(client.getGroup()))
+                    .filter(client -> client.getClientId().compareTo(request.getAfter()) > 0)
+                    .toList();
+            answer(
+                    call,
+                    ListClientsResponse.newBuilder()
+                            .addAllClients(left.stream().limit(1).toList())
+                            .setMore(left.size() > 1)
+                            .build());
+        }
+
+        private static ClientInfo client(String id, String group, String language, String version) {
+            return ClientInfo.newBuilder()
+                    .setClientId(id)
+                    .setGroup(group)
+                    .addTopics("t")
+                    .setLanguage(language)
+                    .setVersion(version)
+                    .build();
+        }
+
+        @Override
+        public void describeGroup(DescribeGroupRequest request, StreamObserver<DescribeGroupResponse> call) {
+            answer(
+                    call,
+                    DescribeGroupResponse.newBuilder()
+                            .addFilters(GroupFilter.newBuilder().setTopic("t").setExpression("paid || sent"))
+                            .build());
+        }
+
+        @Override
+        public void listGroups(ListGroupsRequest request, StreamObserver<ListGroupsResponse> call) {
+            answer(
+                    call,
+                    ListGroupsResponse.newBuilder()
+                            .addGroups("brief")
+                            .addGroups("paused")
+                            .addPaused(PausedGroup.newBuilder().setName("paused"))
+                            .build());
+        }
+
+        @Override
+        public void describeTopic(DescribeTopicRequest request, StreamObserver<DescribeTopicResponse> call) {
+            answer(
+                    call,
+                    DescribeTopicResponse.newBuilder()
+                            .setTopic(TopicInfo.newBuilder().setName("t").setType(created))
+                            .addQueues(QueueInfo.newBuilder().setMaxOffset(written))
+                            .build());
+        }
+
+        @Override
+        public void createTopic(CreateTopicRequest request, StreamObserver<CreateTopicResponse> call) {
+            created = request.getType();
+            answer(call, CreateTopicResponse.getDefaultInstance());
+        }
+    }
+
+    private static final class Leader extends ClassicGrpc.ClassicImplBase {
+        @Override
+        public void watchMembers(WatchMembersRequest request, StreamObserver<WatchMembersResponse> call) {
+            if (request.getKnownCount() == 0) {
+                answer(
+                        call,
+                        WatchMembersResponse.newBuilder()
+                                .setStatus(Statuses.OK)
+                                .addMembers("a")
+                                .build());
+            }
+        }
+    }
+
+    private static final class Telemetry extends MessagingServiceGrpc.MessagingServiceImplBase {
+        @Override
+        public StreamObserver<TelemetryCommand> telemetry(StreamObserver<TelemetryCommand> answers) {
+            return answers; // All settings are confirmed.
+        }
+    }
+
+    /** Has one message at each place. */
+    private static final class Stored implements MessageLookupSource {
+        @Override
+        public void find(Query query, Consumer<List<Message>> answer, Consumer<String> failed) {
+            at(query.topic(), 0, 7, answer, failed);
+        }
+
+        @Override
+        public void at(
+                String topic, int queueId, long offset, Consumer<List<Message>> answer, Consumer<String> failed) {
+            answer.accept(List.of(Message.newBuilder()
+                    .setBody(ByteString.copyFromUtf8("message " + offset))
+                    .build()));
+        }
+    }
+
+    private static RemotingJson json(RemotingFrame answer) {
+        assertThat(answer.code()).as(answer.remark()).isEqualTo(RemotingResponseCode.SUCCESS);
+        return RemotingJson.parse(answer.body().toStringUtf8());
+    }
+
+    @Test
+    void eachNameOfARouteIsABrokerAndOnlyReplicasThatAnswerHaveAnAddress() throws Exception {
+        RemotingJson brokers = json(tool.ask(106, Map.of(), "")).object("brokerAddrTable");
+
+        assertThat(json(tool.ask(105, Map.of("topic", "t"), "")).objects("brokerDatas"))
+                .extracting(broker -> broker.text("brokerName").orElseThrow())
+                .containsExactlyElementsOf(brokers.members().keySet());
+        assertThat(brokers.object("g1").object("brokerAddrs").texts())
+                .isEqualTo(Map.of("0", "b2:10911", "3", "b3:10911"));
+    }
+
+    /** Name servers know it for a day, and tools stop at the first broker that they cannot reach. */
+    @Test
+    void aDeadBrokerGroupIsNoBrokerAndHasNoQueueForRetries() throws Exception {
+        door.otherGroups = List.of(brokerGroup("dead", false), brokerGroup("living", true));
+
+        RemotingJson cluster = json(tool.ask(106, Map.of(), ""));
+        RemotingJson retries = json(tool.ask(105, Map.of("topic", "%RETRY%g"), ""));
+
+        assertThat(cluster.object("brokerAddrTable").members()).containsOnlyKeys("g1", "g1/2", "g1/3", "living");
+        assertThat(tool.ask(106, Map.of(), "").body().toStringUtf8()).endsWith("[\"g1\",\"living\"]}}");
+        assertThat(retries.objects("brokerDatas"))
+                .extracting(broker -> broker.text("brokerName").orElseThrow())
+                .containsExactly("g1", "g1/2", "g1/3", "living");
+    }
+
+    private static RouteSource.BrokerGroup brokerGroup(String name, boolean connected) {
+        List<RouteSource.Replica> replicas = List.of(new RouteSource.Replica(1, name, 10911, name + ":1", connected));
+        return new RouteSource.BrokerGroup(name, Optional.empty(), 1, Optional.empty(), replicas, Optional.empty());
+    }
+
+    @Test
+    void groupsShowTheirOwnAttemptsAndTheirPause() throws Exception {
+        RemotingJson groups = json(tool.ask(201, Map.of(), "")).object("subscriptionGroupTable");
+
+        assertThat(groups.object("brief").texts())
+                .containsEntry("retryMaxTimes", "2")
+                .containsEntry("consumeEnable", "true");
+        assertThat(groups.object("paused").texts())
+                .containsEntry("retryMaxTimes", "16")
+                .containsEntry("consumeEnable", "false");
+    }
+
+    @Test
+    void aTopicHasTheTypeThatTheToolNamed() throws Exception {
+        tool.ask(17, Map.of("topic", "t", "attributes", "+other=1,+message.type=FIFO"), "");
+
+        assertThat(json(tool.ask(351, Map.of("topic", "t"), ""))
+                        .object("attributes")
+                        .texts())
+                .containsEntry("message.type", "FIFO");
+
+        tool.ask(17, Map.of("topic", "t"), "");
+        assertThat(admin.created).isEqualTo(TopicType.TOPIC_TYPE_UNSPECIFIED);
+    }
+
+    @Test
+    void clientsAreListedWithTheirProgramsAndFilters() throws Exception {
+        RemotingJson consumers = json(tool.ask(203, Map.of("consumerGroup", "g"), ""));
+        RemotingJson producers = json(tool.ask(204, Map.of("producerGroup", "p"), ""));
+
+        assertThat(consumers.objects("connectionSet").get(0).texts()).containsEntry("version", "409");
+        assertThat(consumers.object("subscriptionTable").object("t").members())
+                .containsEntry("tagsSet", List.of("paid", "sent"));
+        assertThat(producers.objects("connectionSet"))
+                .singleElement()
+                .satisfies(producer -> assertThat(producer.texts())
+                        .containsEntry("clientId", "b@producer:p")
+                        .containsEntry("language", "GO")
+                        .containsEntry("version", "317"));
+        assertThat(tool.ask(204, Map.of("producerGroup", "none"), "").code()).isEqualTo(RemotingResponseCode.ERROR);
+    }
+
+    /** Tools add up what all names of a route say. */
+    @Test
+    void theLeaderAloneTellsHowFastATopicGrows() throws Exception {
+        Map<String, String> question = Map.of("statsName", "TOPIC_PUT_NUMS", "statsKey", "t");
+        admin.created = TopicType.TOPIC_TYPE_NORMAL;
+        try (TestDoor follower = open(2);
+                TestDoor.Client other = follower.connect()) {
+            tool.ask(315, question, "");
+            other.ask(315, question, "");
+            admin.written = 72_000;
+            door.later = Duration.ofHours(2);
+            follower.later = door.later;
+
+            RemotingJson leader = json(tool.ask(315, question, ""));
+
+            assertThat(leader.object("statsDay").number("sum")).isEqualTo(72_000);
+            assertThat(leader.object("statsMinute").number("sum")).isCloseTo(600, withinPercentage(2));
+            assertThat(json(other.ask(315, question, "")).object("statsDay").number("sum"))
+                    .isZero();
+        }
+    }
+
+    private TestDoor.Client consumer() throws Exception {
+        TestDoor.Client consumer = door.connect();
+        consumer.ask(34, Map.of(), "{\"clientID\":\"a\",\"consumerDataSet\":[{\"groupName\":\"g\"}]}");
+        return consumer;
+    }
+
+    /** What the consumer was asked; it answers {@code done}. */
+    private static RemotingFrame answerAt(TestDoor.Client consumer, int code) throws Exception {
+        RemotingFrame asked = consumer.next();
+        while (asked.code() != code) {
+            asked = consumer.next();
+        }
+        RemotingFrame answer =
+                asked.answer(RemotingResponseCode.SUCCESS, "", Map.of(), ByteString.copyFromUtf8("done"));
+        consumer.socket.getOutputStream().write(answer.encodeHead());
+        consumer.socket.getOutputStream().write(answer.body().toByteArray());
+        return asked;
+    }
+
+    private static Map<String, String> about(String user, String clientId, Map<String, String> more) {
+        Map<String, String> fields = new HashMap<>(more);
+        fields.putAll(Map.of("AccessKey", user, "consumerGroup", "g", "clientId", clientId));
+        return fields;
+    }
+
+    @Test
+    void aConsumerIsAskedForItsStateByEitherOfItsIds() throws Exception {
+        try (TestDoor.Client consumer = consumer()) {
+            for (String id : List.of("a", "a@g")) {
+                tool.send(RequestCode.GET_CONSUMER_STATE.number(), about("reader", id, Map.of()), "");
+
+                assertThat(answerAt(consumer, RequestCode.GET_CONSUMER_STATE.number())
+                                .fields())
+                        .containsEntry("consumerGroup", "g")
+                        .doesNotContainKey("AccessKey");
+                assertThat(tool.next().body().toStringUtf8()).isEqualTo("done");
+            }
+            assertThat(tool.ask(RequestCode.GET_CONSUMER_STATE.number(), about("reader", "b", Map.of()), "")
+                            .code())
+                    .isEqualTo(RemotingResponseCode.NOT_ONLINE);
+            assertThat(tool.ask(
+                                    RequestCode.GET_CONSUMER_STATE.number(),
+                                    about("reader", "a", Map.of("jstackEnable", "true")),
+                                    "")
+                            .code())
+                    .isEqualTo(RemotingResponseCode.NO_PERMISSION);
+        }
+    }
+
+    /** Tools look the message up, and ask the host that it names. */
+    @Test
+    void aMessageThatWasFoundIsDeliveredToOneConsumer() throws Exception {
+        int storeHostAt = 64;
+        long host = tool.ask(12, Map.of("topic", "t", "key", "k"), "")
+                .body()
+                .asReadOnlyByteBuffer()
+                .getLong(storeHostAt);
+        assertThat((int) host).isEqualTo(tool.socket.getPort());
+        String id = String.format(Locale.ROOT, "%016X%016X", host, 7);
+        try (TestDoor.Client consumer = consumer()) {
+            tool.send(
+                    RequestCode.REDELIVER_MESSAGE.number(),
+                    about("manager", "a", Map.of("topic", "t", "msgId", id)),
+                    "");
+
+            assertThat(answerAt(consumer, RequestCode.REDELIVER_MESSAGE.number())
+                            .body()
+                            .toStringUtf8())
+                    .contains("message 7");
+            assertThat(tool.next().body().toStringUtf8()).isEqualTo("done");
+            assertThat(door.audited)
+                    .map(event -> event.user() + ' ' + event.action() + ' ' + event.resource())
+                    .containsExactly("manager read messages topic:t", "manager redeliver messages to group g topic:t");
+        }
+    }
+
+    @Test
+    void aDeliveryNeedsTheRightsOfTheOperatorAndOfTheConsumer() throws Exception {
+        TestDoor.Client consumer = consumer();
+        try (consumer) {
+            RemotingFrame ofReader = tool.ask(
+                    RequestCode.REDELIVER_MESSAGE.number(),
+                    about("reader", "a", Map.of("topic", "t", "msgId", OFFSET_ID)),
+                    "");
+            RemotingFrame ofPrivate = tool.ask(
+                    RequestCode.REDELIVER_MESSAGE.number(),
+                    about("manager", "a", Map.of("topic", "private", "msgId", OFFSET_ID)),
+                    "");
+
+            assertThat(ofReader.remark()).contains("manage group:g");
+            assertThat(ofPrivate.remark()).contains("consumer's user", "subscribe topic:private");
+        }
+    }
+}

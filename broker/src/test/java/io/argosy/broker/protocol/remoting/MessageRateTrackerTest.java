@@ -1,0 +1,57 @@
+package io.argosy.broker.protocol.remoting;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+
+class MessageRateTrackerTest {
+
+    private static final long MINUTE = 60_000;
+    private static final long HOUR = 60 * MINUTE;
+
+    private final MessageRateTracker rates = new MessageRateTracker();
+
+    @Test
+    void theRateIsThatSinceTheLastLookAlsoWhenAToolAsksTwice() {
+        assertThat(rates.sample("t", 1000, 0).perSecond()).isZero();
+        assertThat(rates.sample("t", 1600, MINUTE).perSecond()).isEqualTo(10);
+        assertThat(rates.sample("t", 1600, MINUTE).perSecond()).isEqualTo(10);
+        assertThat(rates.sample("t", 1660, 2 * MINUTE).perSecond()).isEqualTo(1);
+    }
+
+    @Test
+    void aCountIsRememberedForTwoDaysByTheHour() {
+        for (long minute = 0; minute < 100 * 60; minute++) {
+            rates.sample("t", minute, minute * MINUTE);
+        }
+
+        MessageRateTracker.CounterHistory count = rates.sample("t", 6000, 100 * HOUR);
+
+        assertThat(count.at(76 * HOUR)).isEqualTo(76 * 60);
+        assertThat(count.at(52 * HOUR)).isEqualTo(52 * 60);
+        assertThat(count.at(0)).isEqualTo(51 * 60);
+    }
+
+    @Test
+    void aCountThatGoesBackBeginsAgain() {
+        rates.sample("t", 1000, 0);
+
+        MessageRateTracker.CounterHistory count = rates.sample("t", 5, MINUTE);
+
+        assertThat(count.perSecond()).isZero();
+        assertThat(count.at(0)).isEqualTo(5);
+    }
+
+    @Test
+    void whatWasNotAskedForForTheLongestTimeIsForgotten() {
+        rates.sample("kept", 0, 0);
+        rates.sample("forgotten", 0, 0);
+        rates.sample("kept", 0, 0);
+        for (int i = 1; i < MessageRateTracker.COUNTS_MAX; i++) {
+            rates.sample("t" + i, 0, 0);
+        }
+
+        assertThat(rates.sample("kept", 60, MINUTE).perSecond()).isEqualTo(1);
+        assertThat(rates.sample("forgotten", 60, MINUTE).perSecond()).isZero();
+    }
+}

@@ -1,0 +1,175 @@
+package io.argosy.broker.protocol.remoting;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.broker.leader.remoting.TopicNumbers;
+import io.argosy.server.remoting.ClientLanguages;
+import io.argosy.server.remoting.EndTransactionHandler;
+import io.argosy.wire.route.RouteSource;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** The two halves of an offset ID. */
+class OffsetMessageIdsTest {
+
+    private final List<CompletableFuture<List<InetAddress>>> lookups = new ArrayList<>();
+    private long nowMillis = 1;
+    private int leader = 1;
+
+    private final StoreHostResolver storeHost = new StoreHostResolver(
+            new RouteSource() {
+                @Override
+                public List<BrokerGroup> groups() {
+                    List<Replica> replicas = List.of(
+                            new Replica(1, "10.0.200.1", 8081, "b1:1", true, 0, true, false),
+                            new Replica(2, "b2", 8082, "b2:1", true, 0, true, false));
+                    return List.of(new BrokerGroup(
+                            "g1", Optional.empty(), 1, Optional.of(leader), replicas, Optional.empty()));
+                }
+
+                @Override
+                public List<RouteSource.TopicQueues> places(String topic) {
+                    return List.of();
+                }
+            },
+            host -> {
+                lookups.add(new CompletableFuture<>());
+                return lookups.get(lookups.size() - 1);
+            },
+            () -> Instant.ofEpochMilli(nowMillis));
+
+    @Test
+    void aLiteralAddressOfTheLeaderNeedsNoLookup() {
+        assertThat(storeHost.advertised()).hasValue(HostAddress.ofIpv4(0x0A00C801_00000000L | 8081));
+        assertThat(lookups).isEmpty();
+    }
+
+    @Test
+    void aHostNameIsResolvedInTheBackgroundAndRefreshed() throws UnknownHostException {
+        leader = 2;
+        assertThat(storeHost.advertised()).isEmpty();
+        lookups.get(0).complete(List.of(InetAddress.getByAddress(new byte[16]), address(2)));
+        assertThat(storeHost.advertised()).hasValue(HostAddress.ofIpv4(0x0A000002_00000000L | 8082));
+        assertThat(lookups).hasSize(1);
+
+        nowMillis += StoreHostResolver.REFRESH_MILLIS;
+        storeHost.advertised();
+        lookups.get(1).complete(List.of());
+        assertThat(storeHost.advertised())
+                .as("after a failed lookup")
+                .hasValue(HostAddress.ofIpv4(0x0A000002_00000000L | 8082));
+
+        nowMillis += StoreHostResolver.REFRESH_MILLIS;
+        storeHost.advertised();
+        lookups.get(2).complete(List.of(address(3)));
+        assertThat(storeHost.advertised()).hasValue(HostAddress.ofIpv4(0x0A000003_00000000L | 8082));
+    }
+
+    @Test
+    void aLateLookupDoesNotReplaceTheAddressOfTheNextLeader() throws UnknownHostException {
+        leader = 2;
+        storeHost.advertised();
+        leader = 1;
+        storeHost.advertised();
+
+        lookups.get(0).complete(List.of(address(2)));
+
+        assertThat(storeHost.advertised()).hasValue(HostAddress.ofIpv4(0x0A00C801_00000000L | 8081));
+    }
+
+    @Test
+    void aHostNameWithOnlyAnIpv6AddressGivesALongerId() throws UnknownHostException {
+        leader = 2;
+        storeHost.advertised();
+        lookups.get(0).complete(List.of(InetAddress.getByName("fd00::7")));
+
+        OffsetMessageIds.Id id = new OffsetMessageIds.Id(storeHost.advertised().orElseThrow(), 5);
+
+        assertThat(id.text()).isEqualTo("FD000000000000000000000000000007" + "00001F92" + "0000000000000005");
+        assertThat(OffsetMessageIds.Id.parse(id.text())).hasValue(id);
+    }
+
+    @Test
+    void onlyJavaClientsSince460GetAnIpv6Host() {
+        int java = ClientLanguages.number("JAVA");
+
+        assertThat(ClientLanguages.supportsIpv6Hosts(java, ClientLanguages.ordinal("4.6.0")))
+                .isTrue();
+        assertThat(ClientLanguages.supportsIpv6Hosts(java, ClientLanguages.ordinal("4.5.2")))
+                .isFalse();
+        assertThat(ClientLanguages.supportsIpv6Hosts(ClientLanguages.number("CPP"), ClientLanguages.ordinal("4.9.8")))
+                .isFalse();
+    }
+
+    private static InetAddress address(int last) throws UnknownHostException {
+        return InetAddress.getByAddress(new byte[] {10, 0, 0, (byte) last});
+    }
+
+    @Test
+    void positionsWithATopicArePositiveAndDifferFromAllWithout() {
+        for (int topicNumber : List.of(1, TopicNumbers.MAX)) {
+            for (MessageQueuePosition place : List.of(
+                    new MessageQueuePosition(false, 0, 0), new MessageQueuePosition(false, 1023, (1L << 36) - 1))) {
+                assertThat(OffsetMessageIds.position(topicNumber, place))
+                        .isPositive()
+                        .matches(OffsetMessageIds::isComplete);
+            }
+        }
+        for (MessageQueuePosition place : List.of(
+                new MessageQueuePosition(false, 65_535, (1L << 46) - 1),
+                new MessageQueuePosition(true, 0, (1L << 46) - 1))) {
+            assertThat(OffsetMessageIds.isComplete(place.encode())).isFalse();
+        }
+    }
+
+    @Test
+    void aPlaceThatDoesNotFitKeepsItsQueueAndOffsetAndLosesTheTopic() {
+        for (MessageQueuePosition place :
+                List.of(new MessageQueuePosition(false, 1024, 5), new MessageQueuePosition(false, 3, 1L << 36))) {
+            assertThat(MessageQueuePosition.decode(OffsetMessageIds.position(7, place)))
+                    .isEqualTo(place);
+        }
+    }
+
+    @Test
+    void positionsHaveTheEarlierLayoutUntilAllReplicasCanReadTheNewOnes() {
+        OffsetMessageIds ids = new OffsetMessageIds(TestDoor.NO_TOPICS, storeHost);
+        MessageQueuePosition place = new MessageQueuePosition(false, 3, 5);
+
+        assertThat(MessageQueuePosition.decode(ids.issuedPosition(7, place))).isEqualTo(place);
+        assertThat(ids.issuedPosition(1L << 20)).isEqualTo(1L << 20);
+        assertThat(EndTransactionHandler.ticket(1L << 20))
+                .isEqualTo(EndTransactionHandler.ticket(EndTransactionHandler.pendingPosition(1L << 20)));
+    }
+
+    @Test
+    void topicNumbersAreReversibleAndDifferBetweenBrokerGroups() {
+        assertThat(IntStream.range(0, TopicNumbers.MAX)).allMatch(topicId -> {
+            int number = TopicNumbers.number("g1", topicId);
+            return number >= 1
+                    && number <= TopicNumbers.MAX
+                    && TopicNumbers.topicId("g1", number) == topicId
+                    && TopicNumbers.topicId("g2", number) != topicId;
+        });
+        assertThat(TopicNumbers.number("g1", TopicNumbers.MAX)).isEqualTo(TopicNumbers.UNKNOWN);
+    }
+
+    @Test
+    void aPlaceComesBackFromItsNumber() {
+        for (MessageQueuePosition place : new MessageQueuePosition[] {
+            new MessageQueuePosition(false, 0, 0),
+            new MessageQueuePosition(true, 65_535, (1L << 46) - 1),
+            new MessageQueuePosition(false, 7, 123_456_789)
+        }) {
+            assertThat(place.encode()).isNotNegative();
+            assertThat(MessageQueuePosition.decode(place.encode())).isEqualTo(place);
+        }
+    }
+}

@@ -1,0 +1,132 @@
+package io.argosy.broker.protocol.remoting;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnknownFieldSet;
+import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.leader.timer.TransactionCheckScheduler;
+import io.argosy.broker.state.command.RaiseFeatureLevel;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.store.InMemoryStateStore;
+import io.argosy.proto.v1.ClassicPart;
+import io.argosy.proto.v1.ClassicProperty;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.Message;
+import io.argosy.proto.v2.MessageType;
+import io.argosy.proto.v2.Resource;
+import io.argosy.proto.v2.SendMessageRequest;
+import io.argosy.proto.v2.SystemProperties;
+import io.argosy.wire.name.Namespaces;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Which producers of classic clients can be asked: what a replica knows that has just started. */
+final class OpenTransactionScannerTest {
+
+    private static final long DAY_MILLIS = 86_400_000;
+
+    private final LeaderUnderTest leader = new LeaderUnderTest(new InMemoryStateStore());
+    private long nanos;
+    private long clockErrorMillis;
+
+    @BeforeEach
+    void raiseLevel() {
+        leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
+    }
+
+    private OpenTransactionScanner tickets(int rowsMax) {
+        return new OpenTransactionScanner(
+                leader.waiting,
+                leader.bodies,
+                leader.topics,
+                () -> Namespaces.of(List.of("shop")),
+                Runnable::run,
+                () -> leader.clock.instant().plusMillis(clockErrorMillis),
+                () -> nanos,
+                TransactionCheckScheduler.FIRST_MILLIS,
+                rowsMax);
+    }
+
+    private void advanceToNextCheck() {
+        leader.nowMillis.addAndGet(TransactionCheckScheduler.FIRST_MILLIS);
+        nanos += TimeUnit.MILLISECONDS.toNanos(TransactionCheckScheduler.FIRST_MILLIS);
+    }
+
+    private void half(String topic, String group) {
+        ClassicPart part = ClassicPart.newBuilder()
+                .addProperties(ClassicProperty.newBuilder().setName("PGROUP").setValue(group))
+                .build();
+        Message half = Message.newBuilder()
+                .setTopic(Resource.newBuilder().setName(topic))
+                .setSystemProperties(SystemProperties.newBuilder()
+                        .setMessageId(topic + group)
+                        .setMessageType(MessageType.TRANSACTION))
+                .setBody(ByteString.copyFromUtf8("body"))
+                .setUnknownFields(UnknownFieldSet.newBuilder()
+                        .addField(
+                                1000,
+                                UnknownFieldSet.Field.newBuilder()
+                                        .addLengthDelimited(part.toByteString())
+                                        .build())
+                        .build())
+                .build();
+        assertThat(leader.send(SendMessageRequest.newBuilder().addMessages(half).build())
+                        .getStatus()
+                        .getCode())
+                .isEqualTo(Code.OK);
+    }
+
+    @Test
+    void groupsAreKnownByTheirOpenTransactionsOnceTheyAreAskedAboutThem() {
+        OpenTransactionScanner tickets = tickets(100);
+        half("bills", "tx");
+        half("letters", "tx");
+        half("shop%bills", "tx");
+        half("shop%bills", "shop%old");
+        assertThat(tickets.open()).isEmpty();
+
+        advanceToNextCheck();
+
+        tickets.open(); // Looks, and tells what it knew before.
+        assertThat(tickets.open())
+                .isEqualTo(Map.of(
+                        "tx", Set.of("bills", "letters"),
+                        "shop%tx", Set.of("shop%bills"),
+                        "shop%old", Set.of("shop%bills")));
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {DAY_MILLIS, 30_000})
+    void aClockThatIsSetBackDoesNotSuspendTheLookups(long errorMillis) {
+        OpenTransactionScanner tickets = tickets(100);
+        clockErrorMillis = errorMillis;
+        assertThat(tickets.open()).isEmpty();
+
+        clockErrorMillis = 0;
+        half("bills", "tx");
+        advanceToNextCheck();
+
+        assertThat(tickets.open()).containsOnlyKeys("tx");
+    }
+
+    @Test
+    void aLookStopsAtItsRowBudgetAndTheNextOneContinues() {
+        OpenTransactionScanner budgeted = tickets(2);
+        List.of("a", "b", "c").forEach(group -> half("bills", group));
+
+        advanceToNextCheck();
+        assertThat(budgeted.open()).containsOnlyKeys("a", "b");
+        advanceToNextCheck();
+        assertThat(budgeted.open()).containsOnlyKeys("a", "b", "c");
+
+        advanceToNextCheck();
+        assertThat(budgeted.open()).as("an incomplete pass forgets nothing").containsOnlyKeys("a", "b", "c");
+    }
+}

@@ -1,0 +1,179 @@
+package io.argosy.broker.protocol.remoting;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import io.argosy.broker.log.RemotingMessageProperties;
+import io.argosy.proto.v2.Message;
+import io.argosy.proto.v2.MessageType;
+import io.argosy.server.remoting.RemotingProperties;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.nio.ByteBuffer;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+class RemotingMessageCodecTest {
+
+    private static final long NOW = 1_700_000_000_123L;
+
+    private static RemotingMessageCodec.SentMessage sent(int systemFlag, ByteString body, String... properties) {
+        Map<String, String> map = new LinkedHashMap<>();
+        map.put(RemotingProperties.ID, "ID1");
+        for (int i = 0; i < properties.length; i += 2) {
+            map.put(properties[i], properties[i + 1]);
+        }
+        return new RemotingMessageCodec.SentMessage(
+                "t", 3, systemFlag, NOW - 5, "10.1.2.3:4711", 42, 2, map, body, "made");
+    }
+
+    private static Message store(String... properties) throws IOException {
+        Message message = RemotingMessageCodec.store(sent(0, ByteString.copyFromUtf8("hello"), properties), false, NOW);
+        return Message.parseFrom(message.toByteString());
+    }
+
+    @Test
+    void officialClientsFindTheirFields() throws IOException {
+        Message message = store("TAGS", "a", "KEYS", "k1 k2", "WAIT", "true", "colour", "red");
+
+        assertThat(message.getSystemProperties().getMessageId()).isEqualTo("ID1");
+        assertThat(message.getSystemProperties().getTag()).isEqualTo("a");
+        assertThat(message.getSystemProperties().getKeysList()).containsExactly("k1", "k2");
+        assertThat(message.getSystemProperties().getMessageType()).isEqualTo(MessageType.NORMAL);
+        assertThat(message.getUserPropertiesMap()).containsExactly(Map.entry("colour", "red"));
+    }
+
+    @Test
+    void whatHasNoFieldComesBackToClassicClients() throws IOException {
+        Message message = store("PGROUP", "p", "odd", "a\tb");
+
+        Map<String, String> read =
+                RemotingMessageCodec.properties(message, RemotingMessageProperties.of(message), "argosy");
+
+        assertThat(message.getUserPropertiesMap()).isEmpty();
+        assertThat(RemotingMessageProperties.of(message).getFlag()).isEqualTo(42);
+        assertThat(RemotingMessageProperties.of(message).getReconsumeTimes()).isEqualTo(2);
+        assertThat(read)
+                .containsEntry("PGROUP", "p")
+                .containsEntry("odd", "a\tb")
+                .containsEntry("CLUSTER", "argosy");
+    }
+
+    @Test
+    void aHalfMessageThatIsNotDueAtOnceIsRejected() {
+        for (String timer : List.of("DELAY", "TIMER_DELAY_SEC", "TIMER_DELAY_MS", "TIMER_DELIVER_MS")) {
+            ByteString body = ByteString.copyFromUtf8("hello");
+            RemotingMessageCodec.SentMessage delayed =
+                    sent(RemotingMessageCodec.HALF, body, timer, Long.toString(NOW + 1));
+            RemotingMessageCodec.SentMessage due = sent(RemotingMessageCodec.HALF, body, timer, "0");
+
+            assertThatThrownBy(() -> RemotingMessageCodec.store(delayed, false, NOW))
+                    .as(timer)
+                    .hasMessageContaining("a transactional message cannot have a timer");
+            assertThat(RemotingMessageCodec.store(due, false, NOW)
+                            .getSystemProperties()
+                            .getMessageType())
+                    .isEqualTo(MessageType.TRANSACTION);
+        }
+    }
+
+    @Test
+    void anIpv6StoreHostIsFlaggedAndMovesTheFollowingFields() throws IOException {
+        HostAddress host = HostAddress.of(InetAddress.getAllByName("::1")[0], 8081);
+
+        ByteBuffer in = RemotingMessageCodec.read(
+                        store(),
+                        "t",
+                        Map.of(),
+                        0,
+                        RemotingMessageProperties.of(store()),
+                        new OffsetMessageIds.Id(host, 99))
+                .asReadOnlyByteBuffer();
+
+        assertThat(in.getInt(0)).as("total size").isEqualTo(in.capacity());
+        assertThat(in.getInt(36)).as("system flag").isEqualTo(32);
+        assertThat(in.getLong(72)).as("lower half of the address").isEqualTo(1);
+        assertThat(in.getInt(80)).as("port").isEqualTo(8081);
+        assertThat(in.getInt(84)).as("reconsume times").isEqualTo(2);
+    }
+
+    @Test
+    void aConsumerReadsEachByteWhereItExpectsIt() throws IOException {
+        Message message = store("TAGS", "a");
+
+        ByteBuffer in = RemotingMessageCodec.read(
+                        message,
+                        "t",
+                        Map.of("TAGS", "a"),
+                        0,
+                        RemotingMessageProperties.of(message),
+                        new OffsetMessageIds.Id(HostAddress.NONE, 99))
+                .asReadOnlyByteBuffer();
+
+        assertThat(in.getInt()).isEqualTo(in.capacity());
+        assertThat(in.getInt()).isEqualTo(0xDAA320A7);
+        assertThat(in.getInt()).isEqualTo(0x3610A686); // CRC-32 of hello
+        assertThat(in.getInt()).isEqualTo(3);
+        assertThat(in.getInt()).isEqualTo(42);
+        assertThat(in.getLong()).isZero();
+        assertThat(in.getLong()).isEqualTo(99);
+        assertThat(in.getInt()).isZero();
+        assertThat(in.getLong()).isEqualTo(NOW - 5);
+        assertThat(in.getInt()).isEqualTo(0x0A010203);
+        assertThat(in.getInt()).isEqualTo(4711);
+        in.position(in.position() + 16);
+        assertThat(in.getInt()).isEqualTo(2);
+        assertThat(in.getLong()).isZero();
+        assertThat(text(in, in.getInt())).isEqualTo("hello");
+        assertThat(text(in, in.get())).isEqualTo("t");
+        assertThat(text(in, in.getShort())).isEqualTo("TAGS\u0001a\u0002");
+        assertThat(in.hasRemaining()).isFalse();
+    }
+
+    private static String text(ByteBuffer in, int length) {
+        byte[] bytes = new byte[length];
+        in.get(bytes);
+        return new String(bytes, java.nio.charset.StandardCharsets.UTF_8);
+    }
+
+    @Test
+    void delaysBecomeTimesAndAreNotPassedOn() throws IOException {
+        assertThat(store("DELAY", "3")
+                        .getSystemProperties()
+                        .getDeliveryTimestamp()
+                        .getSeconds())
+                .isEqualTo(NOW / 1000 + 10);
+        assertThat(store("DELAY", "99")
+                        .getSystemProperties()
+                        .getDeliveryTimestamp()
+                        .getSeconds())
+                .isEqualTo(NOW / 1000 + 7200);
+        assertThat(store("TIMER_DELAY_SEC", "7")
+                        .getSystemProperties()
+                        .getDeliveryTimestamp()
+                        .getSeconds())
+                .isEqualTo(NOW / 1000 + 7);
+        assertThat(store("TIMER_DELIVER_MS", "1700000009000")
+                        .getSystemProperties()
+                        .getDeliveryTimestamp()
+                        .getSeconds())
+                .isEqualTo(1_700_000_009);
+        assertThat(RemotingMessageProperties.of(store("DELAY", "3")).getPropertiesList())
+                .isEmpty();
+    }
+
+    @Test
+    void orderedTopicsNeedAKeyInEachMessage() {
+        RemotingMessageCodec.SentMessage without = sent(0, ByteString.copyFromUtf8("x"));
+        RemotingMessageCodec.SentMessage with = sent(0, ByteString.copyFromUtf8("x"), "__SHARDINGKEY", "order-7");
+
+        assertThatThrownBy(() -> RemotingMessageCodec.store(without, true, NOW)).hasMessageContaining("__SHARDINGKEY");
+        assertThat(RemotingMessageCodec.store(with, true, NOW)
+                        .getSystemProperties()
+                        .getMessageGroup())
+                .isEqualTo("order-7");
+    }
+}

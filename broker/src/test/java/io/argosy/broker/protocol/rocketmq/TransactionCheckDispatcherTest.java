@@ -1,0 +1,124 @@
+package io.argosy.broker.protocol.rocketmq;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.broker.leader.core.ManualTimers;
+import io.argosy.proto.v1.ProducerQuestion;
+import io.argosy.proto.v2.TelemetryCommand;
+import io.argosy.server.session.ClientKey;
+import io.argosy.server.session.ClientSessionAuthorizer;
+import io.argosy.server.session.ProducerStreams;
+import io.argosy.server.session.TelemetryStreamHandler.OfferResult;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+
+class TransactionCheckDispatcherTest {
+
+    private final ManualTimers timers = new ManualTimers();
+    private final Map<String, String> topics = new TreeMap<>();
+    private final Map<String, Integer> room = new HashMap<>();
+    private final List<String> got = new ArrayList<>();
+    private final List<List<Long>> rounds = new ArrayList<>();
+
+    private final TransactionCheckDispatcher questions = new TransactionCheckDispatcher(
+            new ProducerStreams() {
+                @Override
+                public Set<String> topics() {
+                    return Set.copyOf(topics.values());
+                }
+
+                @Override
+                public List<String> producersOf(String topic) {
+                    return topics.entrySet().stream()
+                            .filter(client -> client.getValue().equals(topic))
+                            .map(Map.Entry::getKey)
+                            .toList();
+                }
+
+                @Override
+                public OfferResult offer(
+                        String client,
+                        String user,
+                        TelemetryCommand command,
+                        ClientSessionAuthorizer.AccessClaim needs) {
+                    int left = room.getOrDefault(client, -1);
+                    if (left > 0) {
+                        room.put(client, left - 1);
+                        got.add(client);
+                    }
+                    return left > 0 ? OfferResult.SENT : left == 0 ? OfferResult.BUSY : OfferResult.GONE;
+                }
+            },
+            timers);
+
+    private void producer(String client, String topic, int takes) {
+        topics.put(client, topic);
+        room.put(client, takes);
+    }
+
+    private static ProducerQuestion question(long number, String topic) {
+        return ProducerQuestion.newBuilder().setNumber(number).setTopic(topic).build();
+    }
+
+    @Test
+    void aProducerThatReadsSlowlyGetsAllOfThemAndHoldsUpNoOther() {
+        producer("slow", "bills", 1);
+        producer("quick", "orders", 100);
+
+        questions.deliver(
+                List.of(question(1, "bills"), question(2, "bills"), question(3, "orders"), question(4, "nowhere")),
+                rounds::add);
+        assertThat(got).containsExactly("slow", "quick");
+        assertThat(rounds).isEmpty();
+
+        room.put("slow", 1);
+        timers.advance(Duration.ofMillis(10));
+        assertThat(rounds).containsExactly(List.of(1L, 3L, 2L));
+        assertThat(questions.topics()).containsExactlyInAnyOrder("bills", "orders");
+    }
+
+    @Test
+    void whatNobodyTakesDoesNotCountAsAsked() {
+        producer("stuck", "bills", 0);
+
+        questions.deliver(List.of(question(1, "bills")), rounds::add);
+        timers.advance(Duration.ofSeconds(2));
+
+        assertThat(rounds).containsExactly(List.of());
+    }
+
+    /** Others may only write to the topic. */
+    @Test
+    void onlyProducersOfTheUserThatSentTheMessageAreAsked() {
+        String ofShop = ClientKey.of("shop", "c1");
+        producer("c1", "bills", 100);
+        producer(ClientKey.of("neighbour", "c1"), "bills", 100);
+        producer(ofShop, "bills", 100);
+
+        questions.deliver(
+                List.of(
+                        question(1, "bills").toBuilder().setUser("shop").build(),
+                        question(2, "bills").toBuilder().setUser("shop").build(),
+                        question(3, "bills").toBuilder().setUser("gone").build()),
+                rounds::add);
+
+        assertThat(got).containsExactly(ofShop, ofShop);
+        assertThat(rounds).containsExactly(List.of(1L, 2L));
+    }
+
+    @Test
+    void producersAreAskedInTurn() {
+        producer("one", "bills", 100);
+        producer("two", "bills", 100);
+
+        questions.deliver(List.of(question(1, "bills"), question(2, "bills"), question(3, "bills")), rounds::add);
+
+        assertThat(got).containsExactly("one", "two", "one");
+    }
+}

@@ -1,0 +1,140 @@
+package io.argosy.broker.protocol.rocketmq;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.argosy.broker.leader.session.TransactionCheckSource;
+import io.argosy.proto.v1.ClientReport;
+import io.argosy.proto.v1.ProducerQuestion;
+import io.argosy.proto.v2.ClientType;
+import io.argosy.proto.v2.Publishing;
+import io.argosy.proto.v2.RecoverOrphanedTransactionCommand;
+import io.argosy.proto.v2.Resource;
+import io.argosy.proto.v2.Settings;
+import io.argosy.proto.v2.TelemetryCommand;
+import io.grpc.stub.StreamObserver;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Questions of a leader on their way to a producer that is connected to a replica. */
+class TransactionCheckPollerTest {
+
+    private static final int QUESTIONS = 20_000;
+    private static final int AT_ONCE = 1000;
+
+    /** Has many questions, and crosses out those that were asked. */
+    private static final class Source implements TransactionCheckSource {
+
+        final Queue<Long> left = new ConcurrentLinkedQueue<>();
+        final Set<Long> asked = ConcurrentHashMap.newKeySet();
+
+        Source() {
+            for (long number = 1; number <= QUESTIONS; number++) {
+                left.add(number);
+            }
+        }
+
+        @Override
+        public void next(ClientReport report, Consumer<List<ProducerQuestion>> answer) {
+            asked.addAll(report.getAskedList());
+            List<ProducerQuestion> next = new ArrayList<>();
+            while (report.getProducerTopicsList().contains("known") && next.size() < AT_ONCE && !left.isEmpty()) {
+                long number = left.remove();
+                next.add(ProducerQuestion.newBuilder()
+                        .setNumber(number)
+                        .setTopic("known")
+                        .setCommand(TelemetryCommand.newBuilder()
+                                .setRecoverOrphanedTransactionCommand(RecoverOrphanedTransactionCommand.newBuilder()
+                                        .setTransactionId("transaction " + number))
+                                .build()
+                                .toByteString())
+                        .build());
+            }
+            answer.accept(next);
+        }
+    }
+
+    private static final class Producer implements StreamObserver<TelemetryCommand> {
+
+        final Set<String> asked = ConcurrentHashMap.newKeySet();
+
+        @Override
+        public void onNext(TelemetryCommand command) {
+            if (command.hasRecoverOrphanedTransactionCommand()) {
+                asked.add(command.getRecoverOrphanedTransactionCommand().getTransactionId());
+            }
+        }
+
+        @Override
+        public void onError(Throwable failure) {}
+
+        @Override
+        public void onCompleted() {}
+    }
+
+    /** As fast as it takes them: there may be tens of thousands after an outage, and each is due again every 30 s. */
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    @Execution(ExecutionMode.CONCURRENT)
+    void aProducerGetsAllQuestionsWhereverItIsConnected(int replica) throws Exception {
+        ToyGroup group = new ToyGroup(RelayLimits.DEFAULT);
+        ToyClient client = new ToyClient(group.replica(replica).plane.port(), "producer");
+        try {
+            Source source = new Source();
+            group.replica(1).plane.statusChecks().setSource(source);
+            group.elect(1);
+            Producer producer = introduce(client);
+
+            await().until(() -> producer.asked.size() == QUESTIONS);
+            await().untilAsserted(() -> assertThat(source.asked).hasSize(QUESTIONS));
+        } finally {
+            client.close();
+            group.close();
+        }
+    }
+
+    /** Its other calls follow the leader: where its stream ends, nothing else may be heard of it for minutes. */
+    @Test
+    @Execution(ExecutionMode.CONCURRENT)
+    void aProducerIsAskedForAsLongAsItsStreamIsOpen() throws Exception {
+        ToyGroup group = new ToyGroup(RelayLimits.DEFAULT);
+        ToyReplica follower = group.replica(2);
+        ToyClient client = new ToyClient(follower.plane.port(), "producer");
+        try {
+            Producer producer = introduce(client);
+            await().until(() -> follower.plane.telemetry().topics().contains("known"));
+            follower.clients.gone("producer");
+
+            group.replica(1).plane.statusChecks().setSource(new Source());
+            group.elect(1);
+
+            await().until(() -> producer.asked.size() == QUESTIONS);
+        } finally {
+            client.close();
+            group.close();
+        }
+    }
+
+    private static Producer introduce(ToyClient client) {
+        Producer producer = new Producer();
+        client.async()
+                .telemetry(producer)
+                .onNext(TelemetryCommand.newBuilder()
+                        .setSettings(Settings.newBuilder()
+                                .setClientType(ClientType.PRODUCER)
+                                .setPublishing(Publishing.newBuilder()
+                                        .addTopics(Resource.newBuilder().setName("known"))))
+                        .build());
+        return producer;
+    }
+}

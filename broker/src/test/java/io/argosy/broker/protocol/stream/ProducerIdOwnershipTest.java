@@ -1,0 +1,54 @@
+package io.argosy.broker.protocol.stream;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.broker.state.queue.CompactBatchApplier;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+
+class ProducerIdOwnershipTest {
+
+    private static final long REMEMBERED = TimeUnit.MILLISECONDS.toNanos(CompactBatchApplier.WINDOW_MILLIS);
+
+    private long nanos;
+    private final ProducerIdOwnership owners = new ProducerIdOwnership(() -> nanos);
+
+    @Test
+    void aProducerBelongsToTheUserThatStoredItsFirstBatch() {
+        assertThat(owners.claim(7, "shop")).isTrue();
+
+        assertThat(owners.isOfAnother(7, "shop")).isFalse();
+        assertThat(owners.isOfAnother(7, "neighbour")).isTrue();
+        assertThat(owners.isOfAnother(8, "neighbour")).isFalse();
+        assertThat(owners.claim(7, "neighbour")).isFalse();
+        assertThat(owners.isOfAnother(7, "shop")).isFalse();
+    }
+
+    @Test
+    void withoutAnAccessKeyNobodyIsToldApart() {
+        assertThat(owners.claim(7, "")).isFalse();
+        assertThat(owners.isOfAnother(7, "shop")).isFalse();
+
+        owners.claim(8, "shop");
+        assertThat(owners.isOfAnother(8, "")).isFalse();
+    }
+
+    @Test
+    void itIsForgottenWhenTheLogHasForgottenIt() {
+        owners.claim(7, "shop");
+        owners.claim(7, "shop");
+        owners.release(7);
+        nanos += REMEMBERED;
+        owners.claim(1, "another");
+        assertThat(owners.isOfAnother(7, "neighbour")).as("it has a stream").isTrue();
+
+        owners.release(7);
+        nanos += REMEMBERED - 1;
+        owners.claim(2, "another");
+        assertThat(owners.isOfAnother(7, "neighbour")).isTrue();
+
+        nanos += REMEMBERED;
+        owners.claim(3, "another");
+        assertThat(owners.isOfAnother(7, "neighbour")).isFalse();
+    }
+}

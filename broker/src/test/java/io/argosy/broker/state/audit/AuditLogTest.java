@@ -1,0 +1,137 @@
+package io.argosy.broker.state.audit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.broker.state.audit.AuditLog.AuditEvent;
+import io.argosy.broker.state.command.RecordAuditEvent;
+import io.argosy.broker.state.store.InMemoryStateStore;
+import io.argosy.broker.state.store.StateStore;
+import io.argosy.raft.EntryType;
+import io.argosy.raft.LogEntry;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class AuditLogTest {
+
+    private final StateStore store = new InMemoryStateStore();
+    private AuditLog changes = new AuditLog(store);
+    private long index;
+
+    private long propose(long about, String text, long millis) {
+        ByteBuffer payload =
+                new RecordAuditEvent(millis, about, ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8))).encode();
+        return (Long) changes.sequence(LogEntry.of(++index, 1, EntryType.COMMAND, payload), payload, millis);
+    }
+
+    private long note(String room, int kept, String text) {
+        ByteBuffer payload = new RecordAuditEvent(
+                        1, RecordAuditEvent.NEW, room, kept, ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8)))
+                .encode();
+        return (Long) changes.sequence(LogEntry.of(++index, 1, EntryType.COMMAND, payload), payload, 1);
+    }
+
+    private void write() {
+        try (StateStore.Batch batch = store.newBatch()) {
+            changes.index(batch);
+            store.write(batch, index);
+        }
+    }
+
+    private static String text(ByteBuffer content) {
+        return StandardCharsets.UTF_8.decode(content.duplicate()).toString();
+    }
+
+    private static List<String> texts(List<AuditEvent> changes) {
+        return changes.stream()
+                .map(change -> change.number() + " " + text(change.note())
+                        + change.outcome().map(outcome -> " " + text(outcome)).orElse(""))
+                .toList();
+    }
+
+    @Test
+    void changesComeNewestFirstWithTheirOutcomes() {
+        long first = propose(RecordAuditEvent.NEW, "a", 10);
+        long second = propose(RecordAuditEvent.NEW, "b", 20);
+        propose(first, "done", 30);
+        write();
+        propose(RecordAuditEvent.NEW, "c", 40);
+        propose(second, "refused", 50);
+        write();
+
+        assertThat(texts(changes.newest(0, 0, 10))).containsExactly("3 c", "2 b refused", "1 a done");
+        assertThat(texts(changes.newest(0, 20, 10))).containsExactly("3 c", "2 b refused");
+        assertThat(texts(changes.newest(3, 0, 1))).containsExactly("2 b refused");
+        assertThat(changes.newest(0, 0, 1).get(0).millis()).isEqualTo(40);
+    }
+
+    @Test
+    void numbersGoOnAfterARestart() {
+        propose(RecordAuditEvent.NEW, "a", 10);
+        propose(1, "done", 11);
+        write();
+
+        changes = new AuditLog(store);
+
+        assertThat(propose(RecordAuditEvent.NEW, "b", 20)).isEqualTo(2);
+    }
+
+    @Test
+    void theNewestAreKeptAndLateOutcomesLeaveNothing() {
+        for (int i = 1; i <= AuditLog.KEPT + 2; i++) {
+            propose(RecordAuditEvent.NEW, "x", i);
+        }
+        write();
+        propose(2, "done", 1);
+        propose(3, "done", 1);
+        write();
+
+        List<AuditEvent> kept = changes.newest(0, 0, 2 * AuditLog.KEPT);
+        assertThat(kept).hasSize(AuditLog.KEPT);
+        assertThat(texts(kept.subList(AuditLog.KEPT - 1, AuditLog.KEPT))).containsExactly("3 x done");
+        int[] rows = {0};
+        store.scan(StateStore.Family.META, new byte[] {'c'}, new byte[] {'d'}, (key, value) -> ++rows[0] > 0);
+        assertThat(rows[0]).isEqualTo(AuditLog.KEPT + 1);
+    }
+
+    @Test
+    void aRoomPushesOutOnlyItsOwn() {
+        propose(RecordAuditEvent.NEW, "before rooms", 1);
+        note("rights", 10, "create user");
+        long first = note("change:shop", 3, "a");
+        for (int i = 0; i < AuditLog.KEPT + 10; i++) {
+            note("change:neighbour", 3, "noise");
+            if (i % 1000 == 0) {
+                write();
+            }
+        }
+        propose(first, "done", 1);
+        propose(first + 1, "an outcome of noise that is forgotten", 1);
+        write();
+
+        assertThat(texts(changes.newest(0, 0, 100))).hasSize(6).endsWith("3 a done", "2 create user", "1 before rooms");
+        assertThat(texts(changes.newest(0, 0, 2, note -> !text(note).equals("noise"))))
+                .containsExactly("3 a done", "2 create user");
+        int[] rows = {0};
+        store.scan(StateStore.Family.META, new byte[] {'c'}, new byte[] {'d'}, (key, value) -> ++rows[0] > 0);
+        assertThat(rows[0]).isEqualTo(7);
+    }
+
+    /** However entries are grouped into writes, and wherever a replica was started again. */
+    @Test
+    void roomsGoOnAfterARestart() {
+        for (int i = 0; i < 5; i++) {
+            note("read:anna", 3, "r" + i);
+            write();
+        }
+
+        changes = new AuditLog(store);
+
+        assertThat(note("read:anna", 3, "r5")).isEqualTo(6);
+        propose(4, "done", 1);
+        propose(3, "late", 1);
+        write();
+        assertThat(texts(changes.newest(0, 0, 10))).containsExactly("6 r5", "5 r4", "4 r3 done");
+    }
+}

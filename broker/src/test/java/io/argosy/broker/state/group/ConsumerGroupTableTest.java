@@ -1,0 +1,305 @@
+package io.argosy.broker.state.group;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.argosy.broker.state.group.ConsumeCommand.QueueChange;
+import io.argosy.broker.state.group.ProgressChange.Acked;
+import io.argosy.broker.state.group.ProgressChange.Advanced;
+import io.argosy.broker.state.group.ProgressChange.Leased;
+import io.argosy.broker.state.group.ProgressChange.Opened;
+import io.argosy.broker.state.group.ProgressChange.PullCommitted;
+import io.argosy.broker.state.queue.QueueOffsetRanges;
+import io.argosy.broker.state.store.StateStore;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Random;
+import java.util.function.IntPredicate;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class ConsumerGroupTableTest {
+
+    private static final GroupQueueKey QUEUE = new GroupQueueKey("group", 3, 5);
+
+    @Test
+    void commandSurvivesItsBytes() {
+        Lease lease = new Lease(2, 1_700_000_000_000L, 9L << 32 | 4, "host@1@0@x", -12345, true);
+        ConsumeCommand command = new ConsumeCommand(
+                1_700_000_000_123L,
+                List.of("empty", "group"),
+                List.of(
+                        new QueueChange(QUEUE, new Opened(17)),
+                        new QueueChange(QUEUE, new Leased(17, 32, lease)),
+                        new QueueChange(
+                                QUEUE,
+                                new Leased(18, 1, new Lease(2, 5, 6, "", 0, Lease.Kind.TIMED, "NoRoute: \u8ba2"))),
+                        new QueueChange(new GroupQueueKey("group", 3, 6), new Acked(1L << 40, 1)),
+                        new QueueChange(QUEUE, new Advanced(20)),
+                        new QueueChange(QUEUE, new PullCommitted(99))));
+
+        assertThat(ConsumeCommand.decode(command.encode())).isEqualTo(command);
+    }
+
+    @Test
+    void failuresAreInTheStoreAmongOtherLeases() {
+        MapStore store = new MapStore();
+        ConsumerGroupTable applied = progressOf(store, topicId -> true, readable(0, 100));
+        Lease refused = new Lease(1, 5, 6, "", 0, Lease.Kind.TIMED, "NoRoute");
+        Lease inWork = new Lease(1, 5, 6, "me", 0, true);
+        List<QueueChange> changes = List.of(
+                new QueueChange(QUEUE, new Opened(10)),
+                new QueueChange(QUEUE, new Leased(10, 3, inWork)),
+                new QueueChange(QUEUE, new Leased(11, 1, refused)));
+
+        apply(applied, store, new ConsumeCommand(1, List.of("group"), changes));
+
+        ConsumerGroupTable reopened = progressOf(store, topicId -> true, readable(0, 100));
+        assertThat(reopened.copyOf(QUEUE).orElseThrow().leases().values()).containsExactly(inWork, refused, inWork);
+    }
+
+    @Test
+    void bytesOfAnotherKindAreRefused() {
+        assertThatThrownBy(() -> ConsumeCommand.decode(ByteBuffer.wrap(new byte[20])))
+                .isInstanceOf(IllegalArgumentException.class);
+    }
+
+    @Test
+    void groupsAreCreatedByTheEntryThatNamesThemFirst() {
+        MapStore store = new MapStore();
+        ConsumerGroupTable applied = progressOf(store, topicId -> true, readable(0, 0));
+
+        apply(applied, store, new ConsumeCommand(1000, List.of("b", "a"), List.of()));
+        apply(applied, store, new ConsumeCommand(2000, List.of("a", "c"), List.of()));
+
+        assertThat(applied.groups()).containsExactly("a", "b", "c");
+        assertThat(applied.group("b").orElseThrow().groupId()).isEqualTo(1);
+        assertThat(applied.group("a").orElseThrow().groupId()).isEqualTo(2);
+        assertThat(applied.group("a").orElseThrow().createdMillis()).isEqualTo(1000);
+        assertThat(progressOf(store, topicId -> true, readable(0, 0))
+                        .group("c")
+                        .orElseThrow()
+                        .groupId())
+                .isEqualTo(3);
+    }
+
+    @Test
+    void operatorsSeeWhereAGroupStands() {
+        MapStore store = new MapStore();
+        ConsumerGroupTable applied = progressOf(store, topicId -> true, readable(0, 100));
+        apply(
+                applied,
+                store,
+                new ConsumeCommand(
+                        1,
+                        List.of("group"),
+                        List.of(
+                                new QueueChange(QUEUE, new Opened(10)),
+                                new QueueChange(QUEUE, new Leased(10, 5, new Lease(1, 5, 6, "me", 0, false))),
+                                new QueueChange(QUEUE, new Acked(11, 2)))));
+
+        ConsumerGroupViews.GroupView view = applied.group("group").orElseThrow();
+
+        assertThat(view.clientIds()).containsExactly("me");
+        assertThat(view.queues())
+                .containsExactly(new ConsumerGroupViews.QueueView(3, 5, 10, 2, 3, 88, OptionalLong.empty(), 0, 100));
+    }
+
+    @Test
+    void whatWasDeletedIsNeitherReadNorLeftToRead() {
+        MapStore store = new MapStore();
+        ConsumerGroupTable applied = progressOf(store, topicId -> true, readable(50, 100));
+        Lease inHand = new Lease(1, 1000, 6, "me", 0, false);
+        apply(
+                applied,
+                store,
+                new ConsumeCommand(
+                        1,
+                        List.of("group"),
+                        List.of(
+                                new QueueChange(QUEUE, new Opened(10)),
+                                new QueueChange(QUEUE, new Leased(10, 5, inHand)),
+                                new QueueChange(QUEUE, new Acked(45, 10)))));
+
+        assertThat(only(applied.group("group"))).satisfies(queue -> {
+            assertThat(queue.base()).isEqualTo(10);
+            assertThat(queue.lag()).isEqualTo(45);
+            assertThat(queue.deletedUnread()).isEqualTo(30);
+        });
+
+        apply(applied, store, new ConsumeCommand(999, List.of(), List.of(new QueueChange(QUEUE, new Advanced(50)))));
+
+        assertThat(only(applied.group("group"))).satisfies(queue -> {
+            assertThat(queue.base()).isEqualTo(55);
+            assertThat(queue.lag()).isEqualTo(45);
+            assertThat(queue.deletedUnread()).isEqualTo(30);
+        });
+    }
+
+    @Test
+    void millionsOfMessagesAfterOneThatIsMissingLieInTheStoreUntilItIsAcknowledged() {
+        MapStore store = new MapStore();
+        ConsumerGroupTable applied = progressOf(store, topicId -> true, readable(0, 3_000_000));
+        for (int first = 1; first < 3_000_000; first += 100_000) {
+            int count = Math.min(100_000, 3_000_000 - first);
+            apply(
+                    applied,
+                    store,
+                    new ConsumeCommand(1, List.of("group"), List.of(new QueueChange(QUEUE, new Acked(first, count)))));
+        }
+        ConsumerGroupTable restarted = progressOf(store, topicId -> true, readable(0, 3_000_000));
+        assertThat(restarted.copyOf(QUEUE)).isEqualTo(applied.copyOf(QUEUE));
+        assertThat(only(restarted.group("group")).lag()).isEqualTo(1);
+
+        apply(restarted, store, new ConsumeCommand(1, List.of(), List.of(new QueueChange(QUEUE, new Acked(0, 1)))));
+
+        assertThat(store.map(StateStore.Family.PROGRESS)).hasSize(1);
+        assertThat(only(progressOf(store, topicId -> true, readable(0, 3_000_000))
+                                .group("group"))
+                        .base())
+                .isEqualTo(3_000_000);
+    }
+
+    /** Who was handed a message and did not acknowledge it in time has not read it. */
+    @Test
+    void whatNobodyFinishedCountsAsUnreadOnceTheGroupPassesIt() {
+        MapStore store = new MapStore();
+        ConsumerGroupTable applied = progressOf(store, topicId -> true, readable(20, 20));
+        apply(
+                applied,
+                store,
+                new ConsumeCommand(
+                        2000,
+                        List.of("group"),
+                        List.of(
+                                new QueueChange(QUEUE, new Leased(0, 4, new Lease(1, 1999, 6, "me", 0, false))),
+                                new QueueChange(QUEUE, new Leased(4, 3, new Lease(1, 2001, 7, "me", 0, false))),
+                                new QueueChange(QUEUE, new Advanced(20)))));
+
+        assertThat(only(applied.group("group")).deletedUnread()).isEqualTo(17);
+    }
+
+    @Test
+    void aGroupThatPullsHasReadWhatItCommitted() {
+        MapStore store = new MapStore();
+        ConsumerGroupTable applied = progressOf(store, topicId -> true, readable(50, 100));
+        apply(applied, store, new ConsumeCommand(1, List.of(), List.of(new QueueChange(QUEUE, new PullCommitted(30)))));
+
+        assertThat(only(applied.group("group"))).satisfies(queue -> {
+            assertThat(queue.base()).isEqualTo(30);
+            assertThat(queue.lag()).isEqualTo(50);
+            assertThat(queue.deletedUnread()).isEqualTo(20);
+        });
+        assertThat(applied.unread(QUEUE.topicId()))
+                .containsExactly(new ConsumerGroupViews.FirstUnreadOffset("group", 5, 30));
+
+        apply(applied, store, new ConsumeCommand(2, List.of(), List.of(new QueueChange(QUEUE, new PullCommitted(60)))));
+
+        assertThat(only(applied.group("group")).lag()).isEqualTo(40);
+        assertThat(only(applied.group("group")).deletedUnread()).isEqualTo(20);
+    }
+
+    private static ConsumerGroupViews.QueueView only(Optional<ConsumerGroupViews.GroupView> group) {
+        assertThat(group.orElseThrow().queues()).hasSize(1);
+        return group.orElseThrow().queues().get(0);
+    }
+
+    @Test
+    void aDeletedTopicTakesItsProgressAlong() {
+        MapStore store = new MapStore();
+        ConsumerGroupTable applied = progressOf(store, topicId -> true, readable(0, 0));
+        apply(applied, store, new ConsumeCommand(1, List.of(), List.of(new QueueChange(QUEUE, new Acked(3, 2)))));
+
+        StateStore.Batch batch = store.newBatch();
+        applied.topicDeleted(QUEUE.topicId());
+        applied.index(batch);
+        store.write(batch, 2);
+
+        assertThat(applied.copyOf(QUEUE)).isEmpty();
+        assertThat(store.map(StateStore.Family.PROGRESS)).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {1, 2, 3, 4, 5, 6})
+    void restartAtAnyPointAndReplayLandOnEqualBytes(long seed) {
+        Random random = new Random(seed);
+        List<ConsumeCommand> log = new ArrayList<>();
+        MapStore store = new MapStore();
+        ConsumerGroupTable applied = progressOf(store, topicId -> true, readable(0, 0));
+        Map<GroupQueueKey, QueueProgress> ahead =
+                new java.util.TreeMap<>(java.util.Comparator.comparing(GroupQueueKey::toString));
+
+        for (int i = 0; i < 300; i++) {
+            ConsumeCommand command = randomCommand(random, i, ahead);
+            log.add(command);
+            apply(applied, store, command);
+            if (random.nextInt(20) == 0) {
+                applied = progressOf(store, topicId -> true, readable(0, 0));
+            }
+        }
+
+        MapStore replayed = new MapStore();
+        ConsumerGroupTable follower = progressOf(replayed, topicId -> true, readable(0, 0));
+        log.forEach(command -> apply(follower, replayed, command));
+        assertThat(store.dump()).isEqualTo(replayed.dump());
+        for (Map.Entry<GroupQueueKey, QueueProgress> queue : ahead.entrySet()) {
+            assertThat(applied.copyOf(queue.getKey())).contains(queue.getValue());
+        }
+    }
+
+    /** Ends of all queues. */
+    private static QueueOffsetRanges readable(long minOffset, long maxOffset) {
+        return new QueueOffsetRanges() {
+            @Override
+            public long minOffset(int topicId, int queueId) {
+                return minOffset;
+            }
+
+            @Override
+            public long maxOffset(int topicId, int queueId) {
+                return maxOffset;
+            }
+        };
+    }
+
+    private static ConsumeCommand randomCommand(Random random, int step, Map<GroupQueueKey, QueueProgress> ahead) {
+        List<QueueChange> changes = new ArrayList<>();
+        for (int i = random.nextInt(20); i >= 0; i--) {
+            GroupQueueKey queue = new GroupQueueKey("g" + random.nextInt(2), 1, random.nextInt(3));
+            QueueProgress progress = ahead.computeIfAbsent(queue, absent -> new QueueProgress());
+            long first = progress.base() + random.nextInt(6000);
+            int count = 1 + random.nextInt(500);
+            ProgressChange change = switch (random.nextInt(10)) {
+                case 0 -> new Advanced(first);
+                case 1 -> new PullCommitted(first);
+                case 2 -> new Opened(first);
+                case 3, 4, 5 ->
+                    new Leased(
+                            first,
+                            count,
+                            new Lease(1 + random.nextInt(3), step, step, "c" + random.nextInt(3), 0, false));
+                case 6, 7 -> new Acked(progress.base(), count);
+                default -> new Acked(first, count);
+            };
+            change.applyTo(progress);
+            changes.add(new QueueChange(queue, change));
+        }
+        return ConsumeCommand.decode(new ConsumeCommand(step, List.of(), changes).encode());
+    }
+
+    private static void apply(ConsumerGroupTable applied, MapStore store, ConsumeCommand command) {
+        StateStore.Batch batch = store.newBatch();
+        applied.apply(ConsumeCommand.decode(command.encode()), command.timestampMillis());
+        applied.index(batch);
+        store.write(batch, store.appliedIndex() + 1);
+    }
+
+    private static ConsumerGroupTable progressOf(StateStore store, IntPredicate topicExists, QueueOffsetRanges ends) {
+        return new ConsumerGroupTable(store, topicExists, topicId -> true, ends, () -> true);
+    }
+}

@@ -1,0 +1,151 @@
+package io.argosy.broker.state.group;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.command.DeleteTopic;
+import io.argosy.broker.state.command.RetainFilters;
+import io.argosy.broker.state.command.RetainedFilter;
+import io.argosy.broker.state.group.ConsumeCommand.QueueChange;
+import io.argosy.broker.state.store.InMemoryStateStore;
+import io.argosy.broker.state.store.StateStore.Family;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+final class DeleteConsumerGroupTest {
+
+    private final InMemoryStateStore store = new InMemoryStateStore();
+    private final LeaderUnderTest leader = new LeaderUnderTest(store);
+
+    private void read(LeaderUnderTest by, String group) {
+        GroupQueueKey queue = new GroupQueueKey(group, 1, 0);
+        by.commit(new ConsumeCommand(
+                2,
+                List.of(group),
+                List.of(
+                        new QueueChange(queue, new ProgressChange.Opened(3)),
+                        new QueueChange(queue, new ProgressChange.Acked(9000, 5)))));
+    }
+
+    private int rows(Family family) {
+        List<byte[]> keys = new ArrayList<>();
+        store.scan(family, new byte[0], new byte[] {-1, -1, -1, -1, -1}, (key, value) -> keys.add(key));
+        return keys.size();
+    }
+
+    @Test
+    void aDeletedGroupLeavesNothingAndItsIdIsNotUsedAgain() {
+        leader.commit(new CreateTopic(1, "t", 1, Duration.ofHours(1)));
+        read(leader, "readers");
+        assertThat(rows(Family.PROGRESS)).isEqualTo(2);
+
+        leader.commit(new DeleteConsumerGroup(3, "readers", 77, 0));
+        leader.commit(new DeleteConsumerGroup(3, "nobody", 99, 0));
+
+        assertThat(leader.progress.groups()).isEmpty();
+        assertThat(rows(Family.PROGRESS) + rows(Family.GROUPS)).isZero();
+        store.flush();
+        LeaderUnderTest restarted = new LeaderUnderTest(store.crash(), leader.raft.entries());
+        read(restarted, "readers");
+        assertThat(restarted.progress.group("readers").orElseThrow().groupId()).isEqualTo(2);
+        assertThat(restarted.progress.handlesFrom("readers")).isEqualTo(77);
+        assertThat(new LeaderUnderTest(restarted.store).progress.handlesFrom("readers"))
+                .isEqualTo(77);
+    }
+
+    @Test
+    void aGroupThatForgetsATopicKeepsItsOtherOnesAndOtherGroupsKeepTheirs() {
+        leader.commit(new CreateTopic(1, "t", 1, Duration.ofHours(1)));
+        leader.commit(new CreateTopic(1, "u", 1, Duration.ofHours(1)));
+        read(leader, "readers");
+        read(leader, "others");
+        GroupQueueKey forgotten = new GroupQueueKey("readers", 1, 0);
+        GroupQueueKey kept = new GroupQueueKey("readers", 2, 0);
+        leader.commit(new ConsumeCommand(
+                2, List.of("readers"), List.of(new QueueChange(kept, new ProgressChange.Opened(7)))));
+        leader.commit(new RetainFilters(3, "readers", 1, List.of(new RetainedFilter(false, "paid", 3))));
+
+        leader.commit(new DeleteTopicProgress(4, "readers", 1));
+        leader.commit(new DeleteTopicProgress(4, "nobody", 1));
+
+        for (ConsumerGroupTable progress : List.of(leader.progress, new LeaderUnderTest(store).progress)) {
+            assertThat(progress.groups()).containsExactly("others", "readers");
+            assertThat(progress.copyOf(forgotten)).isEmpty();
+            assertThat(progress.keptFilters("readers", 1)).isEmpty();
+            assertThat(progress.copyOf(kept).orElseThrow().base()).isEqualTo(7);
+            assertThat(progress.unread(1))
+                    .extracting(ConsumerGroupViews.FirstUnreadOffset::group)
+                    .containsExactly("others");
+        }
+        read(leader, "readers");
+        assertThat(new LeaderUnderTest(store).progress.copyOf(forgotten)).isPresent();
+    }
+
+    @Test
+    void filtersOutliveRestartsAndGoWithTheirGroupOrTopic() {
+        leader.commit(new CreateTopic(1, "t", 1, Duration.ofHours(1)));
+        leader.commit(new CreateTopic(1, "u", 1, Duration.ofHours(1)));
+        read(leader, "readers");
+        RetainedFilter paid = new RetainedFilter(false, "paid", 5);
+        RetainedFilter dear = new RetainedFilter(true, "price > 100", 6);
+        leader.commit(new RetainFilters(7, "readers", 1, List.of(paid, dear)));
+        leader.commit(new RetainFilters(7, "readers", 2, List.of(paid)));
+        leader.commit(new RetainFilters(7, "nobody", 1, List.of(paid)));
+        leader.commit(new RetainFilters(8, "readers", 1, List.of(new RetainedFilter(false, "paid", 9))));
+        store.flush();
+
+        LeaderUnderTest restarted = new LeaderUnderTest(store.crash(), leader.raft.entries());
+
+        assertThat(restarted.progress.groups()).containsExactly("readers");
+        assertThat(restarted.progress.keptFilters("readers", 1))
+                .containsExactly(new RetainedFilter(false, "paid", 9), dear);
+        restarted.commit(new RetainFilters(10, "readers", 1, List.of(new RetainedFilter(false, "paid", 0))));
+        assertThat(restarted.progress.keptFilters("readers", 1)).containsExactly(dear);
+        restarted.commit(new DeleteTopic(11, "u"));
+        assertThat(restarted.progress.keptFilters("readers", 2)).isEmpty();
+        restarted.commit(new DeleteConsumerGroup(12, "readers", 77, 0));
+        assertThat(restarted.progress.keptFilters("readers", 1)).isEmpty();
+        assertThat(new LeaderUnderTest(restarted.store).progress.keptFilters("readers", 1))
+                .isEmpty();
+    }
+
+    @Test
+    void filtersAreBoundedAndThoseThatWereUsedLastStay() {
+        leader.commit(new CreateTopic(1, "t", 1, Duration.ofHours(1)));
+        read(leader, "readers");
+        for (int i = 1; i <= RetainedFilterMerger.FILTERS_MAX + 3; i++) {
+            leader.commit(new RetainFilters(i, "readers", 1, List.of(new RetainedFilter(false, "tag" + i, i))));
+        }
+
+        assertThat(leader.progress.keptFilters("readers", 1))
+                .hasSize(RetainedFilterMerger.FILTERS_MAX)
+                .allMatch(filter -> filter.usedMillis() > 3);
+        String longest = "x".repeat(RetainedFilterMerger.CHARACTERS_MAX - 10);
+        leader.commit(new RetainFilters(999, "readers", 1, List.of(new RetainedFilter(false, longest, 999))));
+        assertThat(leader.progress.keptFilters("readers", 1)).hasSize(2);
+    }
+
+    @Test
+    void groupsHaveTheBytesOfTheFirstFormatUntilOneIsDeleted() {
+        leader.commit(new CreateTopic(1, "t", 1, Duration.ofHours(1)));
+        read(leader, "readers");
+
+        assertThat(store.get(Family.GROUPS, "readers".getBytes(StandardCharsets.UTF_8)))
+                .hasValueSatisfying(value -> assertThat(value).hasSize(13).startsWith(1));
+    }
+
+    @Test
+    void commandComesBackFromItsBytes() {
+        DeleteConsumerGroup command = new DeleteConsumerGroup(3, "Leser-ü", 1L << 40, 0);
+
+        assertThat(DeleteConsumerGroup.decode(command.encode())).isEqualTo(command);
+        assertThatThrownBy(() -> DeleteConsumerGroup.decode(ByteBuffer.allocate(18)))
+                .isInstanceOf(IllegalArgumentException.class);
+    }
+}

@@ -1,0 +1,315 @@
+package io.argosy.broker.state.pending;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.leader.publish.CompactBatches;
+import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.command.CancelPendingMessage;
+import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.CopyPendingToStore;
+import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.command.DeleteTopic;
+import io.argosy.broker.state.command.EnqueueCondition;
+import io.argosy.broker.state.command.EnqueuePendingCompact;
+import io.argosy.broker.state.command.ExpirePendingOutcomes;
+import io.argosy.broker.state.command.PublishBatch;
+import io.argosy.broker.state.command.PublishBatch.ClientHash;
+import io.argosy.broker.state.command.RaiseFeatureLevel;
+import io.argosy.broker.state.command.StorePending;
+import io.argosy.broker.state.command.StorePendingCompact;
+import io.argosy.broker.state.command.TrimLog;
+import io.argosy.broker.state.command.UndoWindow;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.pending.PendingMessage.State;
+import io.argosy.broker.state.pending.PendingMessageTable.CancelResult;
+import io.argosy.broker.state.pending.PendingMessageTable.DueTicket;
+import io.argosy.broker.state.pending.PendingMessageTable.Totals;
+import io.argosy.broker.state.store.InMemoryStateStore;
+import io.argosy.broker.state.store.StateStore;
+import io.argosy.broker.state.store.StateStore.Family;
+import io.argosy.raft.LogEntry;
+import io.argosy.wire.batch.CompactBatch;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Rows for entries, and rows for messages: callers see the same of both. */
+class PendingMessageTableTest {
+
+    private static final long NOW = 1_700_000_000_000L;
+    private static final long HALF = 0;
+    private static final int IN_LOG = Feature.WAITING_IN_LOG.level();
+
+    private final LeaderUnderTest leader = leader(IN_LOG);
+
+    private static LeaderUnderTest leader(int level) {
+        LeaderUnderTest made = new LeaderUnderTest(new InMemoryStateStore());
+        made.commit(new RaiseFeatureLevel(NOW, level));
+        made.commit(new CreateTopic(NOW, "bills", 1, Duration.ofDays(3)));
+        return made;
+    }
+
+    /** Each message is its name and its number. */
+    private static StorePending hold(long nowMillis, String name, long... untils) {
+        PublishBatch.Builder batch = new PublishBatch.Builder(
+                1, 0, nowMillis, ClientHash.NONE, untils.length, untils.length * (name.length() + 1));
+        for (int i = 0; i < untils.length; i++) {
+            batch.add(UTF_8.encode(name + i % 10), 0, name.length() + 1, 100 + i);
+        }
+        return new StorePending(
+                nowMillis,
+                LongStream.of(untils).mapToObj(EnqueueCondition::ofCode).toList(),
+                batch.build(),
+                "ann");
+    }
+
+    /** @return the first ticket */
+    private long hold(String name, long... untils) {
+        return PendingMessage.ticket(leader.commit(hold(NOW, name, untils)), 0);
+    }
+
+    private static PendingMessage whole(LeaderUnderTest at, long ticket) {
+        return at.waiting.find(ticket).flatMap(at.bodies::withBytes).orElseThrow();
+    }
+
+    private static void release(LeaderUnderTest at, long nowMillis, PendingMessage message) {
+        PendingEnqueueBatcher releases =
+                new PendingEnqueueBatcher(nowMillis, (release, messages) -> at.commit(release));
+        releases.add(message);
+        releases.flush();
+    }
+
+    private static CopyPendingToStore keep(long nowMillis, PendingMessage message) {
+        return new CopyPendingToStore(
+                nowMillis,
+                List.of(new CopyPendingToStore.Message(message.ticket(), message.tagHash(), message.bytes())));
+    }
+
+    private static List<String> delivered(LeaderUnderTest at) {
+        return at.messages(1, 0).stream()
+                .map(stored -> UTF_8.decode(stored.bytes().duplicate()).toString())
+                .toList();
+    }
+
+    /** Of what waits, without the totals. */
+    private static List<String> rows(StateStore store) {
+        List<String> rows = new ArrayList<>();
+        store.scan(
+                Family.META,
+                new byte[] {1},
+                new byte[] {7},
+                (key, value) -> key[0] == 3
+                        || rows.add(HexFormat.of().formatHex(key) + " "
+                                + HexFormat.of().formatHex(value)));
+        return rows;
+    }
+
+    @Test
+    void theRowOfAnEntryHasTheDocumentedBytes() {
+        long halves = hold("a", HALF, HALF, HALF);
+        hold("b", 0x1005, 0x1002);
+        release(leader, NOW, whole(leader, halves + 1));
+
+        String ofHalves = "01010000000100000000" + "0000018bcfe56800" + "0000018bcfee8fc0" + "00000006" + "00030002"
+                + "0003" + "000200" + "616e6e";
+        String ofDelayed = "01000000000100000000" + "0000000000001002" + "0000000000000000" + "00000004" + "00020002"
+                + "0000" + "0000" + "00030000";
+        assertThat(rows(leader.store))
+                .containsExactly(
+                        "02" + "0000000000001002" + "0000000000040000" + "00 " + ofDelayed,
+                        "04" + "0000018bcfe56800" + "0000000000030000" + "00 " + ofHalves,
+                        "05" + "0000000000000003 " + ofHalves,
+                        "05" + "0000000000000004 " + ofDelayed,
+                        "06" + "0000000000000003 ",
+                        "06" + "0000000000000004 ");
+    }
+
+    @Test
+    void anEntryOfAsManyMessagesAsThereCanBeHasOneRow() {
+        long last = hold("a", new long[PublishBatch.MESSAGES_MAX]) + PublishBatch.MESSAGES_MAX - 1;
+
+        release(leader, NOW, whole(leader, last));
+
+        assertThat(rows(leader.store)).hasSize(3);
+        assertThat(delivered(leader)).containsExactly("a4");
+        assertThat(leader.waiting.totals().messages()).isEqualTo(PublishBatch.MESSAGES_MAX - 1);
+        assertThat(leader.waiting.find(last + 1)).isEmpty();
+    }
+
+    @Test
+    void messagesWhoseTimesLieFarApartHaveRowsOfTheirOwn() {
+        long near = hold("a", NOW + 1, NOW + PendingEntryRow.SPREAD_MILLIS);
+        long far = hold("b", NOW + 1, NOW + 1 + PendingEntryRow.SPREAD_MILLIS);
+        long mixed = hold("c", NOW + 1, HALF);
+
+        assertThat(List.of(near, far, mixed))
+                .map(ticket -> leader.waiting.find(ticket).orElseThrow().isInLog())
+                .containsExactly(true, false, false);
+    }
+
+    @Test
+    void aMessageWithoutItsBytesCannotBeReleased() {
+        PendingMessage inLog = leader.waiting.find(hold("a", HALF)).orElseThrow();
+
+        assertThatThrownBy(() -> release(leader, NOW, inLog)).hasMessageContaining("were not fetched");
+    }
+
+    @Test
+    void aTrimStopsBeforeWhatWaitsUntilThatIsKept() {
+        long ticket = hold("a", HALF, HALF);
+        long index = PendingMessage.logIndexOf(ticket);
+        PendingMessage second = whole(leader, ticket + 1);
+        leader.commit(keep(NOW, whole(leader, ticket)));
+
+        leader.commit(new TrimLog(NOW, index + 1));
+        assertThat(leader.queues.trimIndex()).isEqualTo(index - 1);
+
+        leader.commit(keep(NOW, second));
+        leader.commit(new TrimLog(NOW, index + 1));
+        assertThat(leader.queues.trimIndex()).isEqualTo(index + 1);
+        assertThat(leader.waiting.find(ticket + 1)).contains(second);
+    }
+
+    @Test
+    void aTrimReadsNoRowsOfEntriesWhoseMessagesHaveEnded() {
+        for (int i = 0; i < 50; i++) {
+            release(leader, NOW, whole(leader, hold("a", HALF)));
+        }
+        long index = PendingMessage.logIndexOf(hold("b", HALF));
+        long before = ((InMemoryStateStore) leader.store).visited();
+
+        assertThat(leader.waiting.trimmable(0, index)).isEqualTo(index - 1);
+        assertThat(((InMemoryStateStore) leader.store).visited() - before).isEqualTo(1);
+    }
+
+    @Test
+    void whoAsksForBytesWhileTheirEntryIsTrimmedGetsThemFromTheState() {
+        long ticket = hold("a", HALF);
+        PendingMessage inLog = leader.waiting.find(ticket).orElseThrow();
+        PendingMessage whole = whole(leader, ticket);
+        leader.raft.trim(inLog.logIndex());
+        assertThatThrownBy(() -> leader.bodies.withBytes(inLog))
+                .isInstanceOf(PendingMessageReader.UnreadableException.class);
+
+        leader.commit(keep(NOW, whole));
+
+        assertThat(leader.bodies.withBytes(inLog)).contains(whole);
+    }
+
+    @Test
+    void aLateKeepBringsNothingBackThatHasEnded() {
+        long half = hold("a", HALF, HALF);
+        long delayed = hold("b", NOW + 1);
+        List<PendingMessage> read = List.of(whole(leader, half), whole(leader, half + 1), whole(leader, delayed));
+        release(leader, NOW, read.get(0));
+        leader.commit(read.get(1).withdrawal(NOW));
+        release(leader, NOW, read.get(2));
+
+        read.forEach(message -> leader.commit(keep(NOW, message)));
+        read.forEach(message -> release(leader, NOW, message));
+
+        assertThat(delivered(leader)).containsExactly("a0", "b0");
+        assertThat(leader.waiting.totals()).isEqualTo(new Totals(0, 0));
+    }
+
+    @Test
+    void theEndsOfAnEntryAreForgottenWhenTheLastOneMayBe() {
+        long ticket = hold("a", HALF, HALF);
+        long dayLater = NOW + PendingMessage.WITHDRAWN_REMEMBERED_MILLIS;
+        release(leader, NOW, whole(leader, ticket));
+        leader.commit(new CancelPendingMessage(NOW, ticket + 1, 1));
+
+        leader.commit(new ExpirePendingOutcomes(dayLater - 1, List.of(ticket)));
+        assertThat(leader.waiting.find(ticket + 1).map(PendingMessage::state)).contains(State.WITHDRAWN);
+        assertThat(leader.waiting.nextTime(0)).hasValue(dayLater);
+
+        leader.commit(new ExpirePendingOutcomes(dayLater, List.of(ticket)));
+        assertThat(rows(leader.store)).isEmpty();
+    }
+
+    @Test
+    void aBatchThatIsCommittedWholeReachesADeletedTopicThatCanComeBack() {
+        CompactBatch batch = CompactBatch.of(CompactBatches.command(CompactBatches.waiting(9, 0, 1, 0, 0, 0), NOW, 1));
+        long first = PendingMessage.ticket(leader.commit(new StorePendingCompact(NOW, "", "bills", batch)), 0);
+        leader.commit(new DeleteTopic(NOW, "bills", NOW + UndoWindow.DELETION.toMillis()));
+
+        leader.commit(new EnqueuePendingCompact(NOW, first, batch));
+
+        assertThat(leader.queues.maxOffset(1, 0)).isEqualTo(3);
+    }
+
+    /** The rows of level 8 are the model. Both logs have their entries at the same indexes, so tickets are equal. */
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2, 3, 4})
+    void bothWaysShowTheSameAndRunsChangeNothing(int seed) {
+        Random random = new Random(seed);
+        LeaderUnderTest model = leader(IN_LOG - 1);
+        List<PendingMessage> all = new ArrayList<>();
+        for (int step = 0; step < 300; step++) {
+            long now = NOW + step;
+            int dice = random.nextInt(10);
+            if (dice < 2 || all.isEmpty()) {
+                long first = random.nextBoolean() ? HALF : now + random.nextInt(50);
+                long[] untils = random.longs(1 + random.nextInt(6), 0, random.nextInt(8) == 0 ? 2000 : 20)
+                        .map(later -> first == HALF ? HALF : first + later)
+                        .toArray();
+                leader.commit(hold(now, "m" + step, untils));
+                long ticket = PendingMessage.ticket(model.commit(hold(now, "m" + step, untils)), 0);
+                LongStream.range(0, untils.length).forEach(i -> all.add(whole(model, ticket + i)));
+                continue;
+            }
+            PendingMessage message = all.get(random.nextInt(all.size()));
+            if (dice < 6) {
+                release(leader, now, message);
+                release(model, now, message);
+            } else if (dice < 7) {
+                assertThat(leader.commit(message.withdrawal(now), CancelResult.class))
+                        .isEqualTo(model.commit(message.withdrawal(now), CancelResult.class));
+            } else {
+                Command command = dice < 9 ? keep(now, message) : new TrimLog(now, message.logIndex());
+                leader.commit(command);
+                model.commit(new ExpirePendingOutcomes(now, List.of()));
+            }
+            DueTicket from = message.state() == State.HALF
+                    ? new DueTicket(message.dueMillis(), message.ticket())
+                    : new DueTicket(0, 0);
+            assertThat(seen(leader, from, now + 20)).isEqualTo(seen(model, from, now + 20));
+            assertThat(leader.waiting.totals()).isEqualTo(model.waiting.totals());
+            leader.waiting.scanInLog(0, leader.queues.trimIndex() + 1, trimmed -> {
+                throw new AssertionError("trimmed while it waits: " + trimmed.ticket());
+            });
+        }
+        assertThat(leader.queues.maxOffset(1, 0)).isPositive().isEqualTo(model.queues.maxOffset(1, 0));
+
+        InMemoryStateStore store = new InMemoryStateStore();
+        ReplicatedState follower = ReplicatedState.of(store);
+        List<LogEntry> log = leader.raft.entries();
+        for (int from = 0, to; from < log.size(); from = to) {
+            to = Math.min(log.size(), from + 1 + random.nextInt(60));
+            follower = random.nextInt(3) == 0 ? ReplicatedState.of(store) : follower;
+            follower.machine().apply(log.subList(from, to));
+        }
+        assertThat(rows(store)).isEqualTo(rows(leader.store));
+        assertThat(follower.pending().totals()).isEqualTo(leader.waiting.totals());
+        assertThat(follower.queues().trimIndex()).isEqualTo(leader.queues.trimIndex());
+    }
+
+    private static List<Optional<PendingMessage>> seen(LeaderUnderTest at, DueTicket halvesFrom, long dueBeforeMillis) {
+        List<DueTicket> dues = new ArrayList<>();
+        at.waiting.scanHalves(halvesFrom, Long.MAX_VALUE, dues::add);
+        at.waiting.scan(0, dueBeforeMillis, dues::add);
+        return dues.stream()
+                .map(due -> at.waiting.find(due.ticket()).flatMap(at.bodies::withBytes))
+                .toList();
+    }
+}

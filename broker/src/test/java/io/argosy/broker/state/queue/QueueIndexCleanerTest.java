@@ -1,0 +1,111 @@
+package io.argosy.broker.state.queue;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.broker.state.store.InMemoryStateStore;
+import io.argosy.broker.state.store.StateStore;
+import io.argosy.broker.state.store.StateStore.Family;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class QueueIndexCleanerTest {
+
+    private final InMemoryStateStore store = new InMemoryStateStore();
+    private long trimIndex;
+    private final QueueIndexCleaner sweep = new QueueIndexCleaner((topicId, run) -> run.logIndex() <= trimIndex);
+    private long applied;
+
+    /** Runs of one message each; the log index of each is its offset + 1. */
+    private void fill(int topicId, int queueId, int messages) {
+        try (StateStore.Batch batch = store.newBatch()) {
+            for (int offset = 0; offset < messages; offset++) {
+                batch.put(
+                        Family.QUEUE_INDEX,
+                        QueueIndex.key(topicId, queueId, offset),
+                        MessageRun.encode(offset + 1, 0, 1, 0, TagHashes.NONE, TagHashes.NONE));
+            }
+            store.write(batch, ++applied);
+        }
+    }
+
+    private void run(int times) {
+        for (int i = 0; i < times; i++) {
+            try (StateStore.Batch batch = store.newBatch()) {
+                sweep.run(store, batch);
+                store.write(batch, ++applied);
+            }
+        }
+    }
+
+    /** Offsets by queue, "topic/queue". */
+    private Map<String, List<Long>> left() {
+        Map<String, List<Long>> left = new TreeMap<>();
+        store.scan(Family.QUEUE_INDEX, new byte[16], new byte[] {127}, (bytes, value) -> {
+            ByteBuffer key = ByteBuffer.wrap(bytes);
+            left.merge(
+                    key.getInt() + "/" + key.getInt(),
+                    List.of(key.getLong()),
+                    (some, more) -> java.util.stream.Stream.concat(some.stream(), more.stream())
+                            .toList());
+            return true;
+        });
+        return left;
+    }
+
+    @Test
+    void removesWhatIsTrimmedButForTheLastKeyOfAQueue() {
+        fill(1, 0, 5);
+        fill(1, 7, 13);
+        fill(2, 0, 1);
+        fill(2, 65_535, 9);
+        fill(3, 0, 12);
+        trimIndex = 10;
+
+        sweep.begin();
+        run(1);
+
+        assertThat(left())
+                .containsOnly(
+                        Map.entry("1/0", List.of(4L)),
+                        Map.entry("1/7", List.of(10L, 11L, 12L)),
+                        Map.entry("2/0", List.of(0L)),
+                        Map.entry("2/65535", List.of(8L)),
+                        Map.entry("3/0", List.of(10L, 11L)));
+    }
+
+    @Test
+    void aQueueWithManyKeysTakesSeveralLooks() {
+        fill(1, 0, 5000);
+        fill(1, 1, 3);
+        trimIndex = 4990;
+
+        sweep.begin();
+        run(1);
+        assertThat(left().get("1/0")).hasSizeBetween(3000, 4500);
+        run(9);
+
+        assertThat(left().get("1/0"))
+                .isEqualTo(IntStream.range(4990, 5000).mapToObj(Long::valueOf).toList());
+        assertThat(left().get("1/1")).containsExactly(2L);
+    }
+
+    @Test
+    void theLastQueueHasItsTurnHoweverOftenMoreIsTrimmed() {
+        for (int queue = 0; queue < 100; queue++) {
+            fill(1, queue, 30);
+        }
+
+        for (trimIndex = 1; trimIndex <= 30; trimIndex++) {
+            sweep.begin();
+            run(1);
+        }
+        assertThat(left().get("1/99")).hasSizeLessThan(30);
+
+        run(30);
+        assertThat(left().values()).allSatisfy(offsets -> assertThat(offsets).containsExactly(29L));
+    }
+}

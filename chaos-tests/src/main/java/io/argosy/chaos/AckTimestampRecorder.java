@@ -1,0 +1,56 @@
+package io.argosy.chaos;
+
+import java.util.Arrays;
+
+/** Records when send acknowledgements arrived, to measure the longest write gap around a fault. Thread-safe. */
+public final class AckTimestampRecorder {
+
+    /** The maximum number of array positions by which a timestamp can be recorded out of order. */
+    private static final int DISORDER = 10_000;
+
+    private long[] nanos = new long[1024];
+    private int count;
+
+    public synchronized void record(long nowNanos) {
+        if (count == nanos.length) {
+            nanos = Arrays.copyOf(nanos, 2 * count);
+        }
+        nanos[count++] = nowNanos;
+    }
+
+    public synchronized int count() {
+        return count;
+    }
+
+    public synchronized long countSince(long fromNanos) {
+        return Arrays.stream(nanos, firstNear(fromNanos), count)
+                .filter(at -> at - fromNanos > 0)
+                .count();
+    }
+
+    /** Returns the longest gap between consecutive acknowledgements that ends in (from, to], or 0 if there is none. */
+    public synchronized long longestGapNanos(long fromNanos, long toNanos) {
+        long[] sorted = Arrays.copyOfRange(nanos, firstNear(fromNanos), count);
+        Arrays.sort(sorted);
+        long longest = 0;
+        for (int i = 1; i < sorted.length; i++) {
+            long later = sorted[i];
+            if (later - fromNanos > 0 && later - toNanos <= 0) {
+                longest = Math.max(longest, later - sorted[i - 1]);
+            }
+        }
+        return longest;
+    }
+
+    /**
+     * Returns the index at which a scan must start. All timestamps before that index are no later than
+     * {@code fromNanos}.
+     */
+    private int firstNear(long fromNanos) {
+        int first = count;
+        for (int earlier = 0; first > 0 && earlier < DISORDER; first--) {
+            earlier = nanos[first - 1] - fromNanos <= 0 ? earlier + 1 : 0;
+        }
+        return first;
+    }
+}

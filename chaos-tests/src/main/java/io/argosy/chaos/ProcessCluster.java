@@ -1,0 +1,329 @@
+package io.argosy.chaos;
+
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Controls a cluster of real processes on loopback through {@code scripts/cluster.sh}, as a user would. Each method
+ * waits for the script to finish, and throws with the script's output if it fails.
+ */
+public class ProcessCluster implements AutoCloseable {
+
+    private static final long SCRIPT_SECONDS_MAX = 120;
+
+    private static final Pattern COMMITTED =
+            Pattern.compile("^argosy_raft_commit_index(?:\\{[^}]*\\})? (\\S+)$", Pattern.MULTILINE);
+
+    private static final Pattern TERM = Pattern.compile("^argosy_raft_term(?:\\{[^}]*\\})? (\\S+)$", Pattern.MULTILINE);
+
+    private static final Pattern LEADS =
+            Pattern.compile("^argosy_raft_leader(\\{[^}]*\\})? 1(\\.0)?$", Pattern.MULTILINE);
+
+    /** The timeout for adding a replica, which must copy the whole log. */
+    private static final long CATCH_UP_SECONDS_MAX = 1800;
+
+    private final Path home;
+    private final Path folder;
+    private final int basePort;
+    private final int nodes;
+    private final Map<String, String> environment;
+    private final HttpClient http = HttpClient.newHttpClient();
+
+    /**
+     * @param home the source checkout or an unpacked distribution
+     * @param folder the directory for the cluster's data, logs and PID files
+     * @param basePort the first port, or 0 for the default ports
+     * @param environment the {@code ARGOSY_...} environment variables for all processes
+     */
+    public ProcessCluster(Path home, Path folder, int basePort, int nodes, Map<String, String> environment) {
+        this.home = home;
+        this.folder = folder;
+        this.basePort = basePort;
+        this.nodes = nodes;
+        this.environment = new HashMap<>(environment);
+    }
+
+    /** Returns a handle to the same cluster that starts processes with different environment variables. */
+    public ProcessCluster with(Map<String, String> otherEnvironment) {
+        return new ProcessCluster(home, folder, basePort, nodes, otherEnvironment);
+    }
+
+    /**
+     * Returns an additional broker group of the same size, not yet started. It uses a subdirectory and the next free
+     * ports.
+     */
+    public ProcessCluster additionalGroup(String name) {
+        return new ProcessCluster(home, folder.resolve(name), replicaPort(nodes), nodes, environment);
+    }
+
+    /** Returns the scripts directory: {@code scripts} in a checkout, {@code bin} in a distribution. */
+    private Path scripts() {
+        Path inSources = home.resolve("scripts");
+        return Files.isDirectory(inSources) ? inSources : home.resolve("bin");
+    }
+
+    public Path folder() {
+        return folder;
+    }
+
+    /** Returns the data directory of a replica. */
+    public Path replicaFolder(int replica) {
+        return folder.resolve("broker-" + replica);
+    }
+
+    public int nodes() {
+        return nodes;
+    }
+
+    /** Returns the address of the name server, to which clients connect. */
+    public String endpoints() {
+        return "127.0.0.1:" + (basePort == 0 ? 8081 : basePort);
+    }
+
+    /** Returns the address of a replica's client port. */
+    public String replicaAddress(int replica) {
+        return "127.0.0.1:" + replicaPort(replica);
+    }
+
+    public int replicaPort(int replica) {
+        return (basePort == 0 ? 10901 : basePort) + 10 * replica;
+    }
+
+    public void start() {
+        script("start", "--nodes", Integer.toString(nodes));
+    }
+
+    public void stop() {
+        script("stop");
+    }
+
+    /** Deletes the data of a stopped cluster. */
+    public void wipe() {
+        script("wipe");
+    }
+
+    /** Deletes the data of a stopped replica. */
+    public void wipe(int replica) {
+        script("wipe", Integer.toString(replica));
+    }
+
+    /** Starts a new replica and makes it a voter of the group. */
+    public void add(int replica) {
+        script("add", Integer.toString(replica));
+    }
+
+    /** Removes a replica from the group and stops it. */
+    public void remove(int replica) {
+        script("remove", Integer.toString(replica));
+    }
+
+    /** Replaces a replica, which may be down, with a new replica. */
+    public void replace(int replica, int with) {
+        script("replace", Integer.toString(replica), Integer.toString(with));
+    }
+
+    /** Kills a replica with SIGKILL. */
+    public void kill(int replica) {
+        script("kill", Integer.toString(replica));
+    }
+
+    /** Kills all name servers with SIGKILL. */
+    public void killNameServers() {
+        script("kill", "namesrv");
+    }
+
+    /** Suspends a replica with SIGSTOP. */
+    public void pause(int replica) {
+        script("pause", Integer.toString(replica));
+    }
+
+    /** Resumes a suspended replica with SIGCONT. */
+    public void resume(int replica) {
+        script("resume", Integer.toString(replica));
+    }
+
+    /** Starts a replica, stopping it first if it is running, and waits until it is ready. */
+    public void restart(int replica) {
+        script("restart", Integer.toString(replica));
+    }
+
+    public void restartNameServers() {
+        script("restart", "namesrv");
+    }
+
+    /** Returns the ID of the current leader, or empty if there is no leader. */
+    public OptionalInt leader() {
+        ScriptResult result = scriptResult("leader");
+        return result.exitCode == 0 ? OptionalInt.of(Integer.parseInt(result.output.strip())) : OptionalInt.empty();
+    }
+
+    /**
+     * Returns whether a replica reports ready: it knows a leader and has applied the entries committed before it
+     * started.
+     */
+    public boolean ready(int replica) {
+        return isOk(replica, "/readyz");
+    }
+
+    /** Returns whether a replica responds to the liveness probe. */
+    public boolean isAlive(int replica) {
+        return isOk(replica, "/livez");
+    }
+
+    private boolean isOk(int replica, String path) {
+        return httpGet(replica, path).map(HttpResponse::statusCode).orElse(0) == 200;
+    }
+
+    /**
+     * Returns whether a replica reports that it is the leader. Cheaper than {@link #leader}, which queries all
+     * replicas.
+     */
+    public boolean leads(int replica) {
+        return LEADS.matcher(metrics(replica)).find();
+    }
+
+    /** Returns a replica's commit index, or 0 if the replica does not respond. */
+    public long committed(int replica) {
+        return number(replica, COMMITTED);
+    }
+
+    /** Returns a replica's current term, or 0 if the replica does not respond. */
+    public long term(int replica) {
+        return number(replica, TERM);
+    }
+
+    private long number(int replica, Pattern metric) {
+        Matcher found = metric.matcher(metrics(replica));
+        return found.find() ? (long) Double.parseDouble(found.group(1)) : 0;
+    }
+
+    /** Returns a replica's metrics in Prometheus text format, or an empty string if the replica does not respond. */
+    public String metrics(int replica) {
+        return httpGet(replica, "/metrics").map(HttpResponse::body).orElse("");
+    }
+
+    private Optional<HttpResponse<String>> httpGet(int replica, String path) {
+        HttpRequest request = HttpRequest.newBuilder(
+                        URI.create("http://127.0.0.1:" + (replicaPort(replica) + 3) + path))
+                .timeout(Duration.ofSeconds(2))
+                .build();
+        try {
+            return Optional.of(http.send(request, BodyHandlers.ofString()));
+        } catch (IOException down) {
+            return Optional.empty();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return Optional.empty();
+        }
+    }
+
+    /** Runs {@code scripts/argosy} with the given arguments and returns its output. */
+    public String argosy(String... arguments) {
+        return requireSuccess("argosy", arguments, argosyResult(arguments));
+    }
+
+    private static String requireSuccess(String program, String[] arguments, ScriptResult result) {
+        if (result.exitCode != 0) {
+            throw new IllegalStateException(program + " " + String.join(" ", arguments) + " exited with "
+                    + result.exitCode + ":\n" + result.output);
+        }
+        return result.output;
+    }
+
+    /** Like {@link #argosy}, but does not throw on a nonzero exit code. */
+    public ScriptResult argosyResult(String... arguments) {
+        List<String> command = new ArrayList<>();
+        command.add(scripts().resolve("argosy").toString());
+        command.addAll(Arrays.asList(arguments));
+        Map<String, String> access = new HashMap<>(environment);
+        access.put("ARGOSY_ENDPOINTS", endpoints());
+        access.put("ARGOSY_SECRET_FILE", folder.resolve("cluster.secret").toString());
+        return execute(command, access, SCRIPT_SECONDS_MAX);
+    }
+
+    /** Returns the contents of a replica's current server log file. */
+    public String log(int replica) {
+        try {
+            return Files.readString(folder.resolve("logs/broker-" + replica + ".log"));
+        } catch (IOException e) {
+            throw new IllegalStateException("no log of replica " + replica, e);
+        }
+    }
+
+    @Override
+    public void close() {
+        // The file is missing if the first start failed, in which case there is nothing to stop.
+        if (Files.exists(folder.resolve("cluster.env"))) {
+            stop();
+        }
+    }
+
+    /** Runs {@code cluster.sh} with the given arguments and returns its output. */
+    public String script(String... arguments) {
+        return requireSuccess("cluster.sh", arguments, scriptResult(arguments));
+    }
+
+    /** Like {@link #script}, but does not throw on a nonzero exit code. */
+    public ScriptResult scriptResult(String... arguments) {
+        List<String> command = new ArrayList<>();
+        command.add(scripts().resolve("cluster.sh").toString());
+        command.addAll(Arrays.asList(arguments));
+        command.addAll(List.of("--dir", folder.toString()));
+        if (basePort != 0) {
+            command.addAll(List.of("--base-port", Integer.toString(basePort)));
+        }
+        boolean copies = arguments[0].equals("add") || arguments[0].equals("replace");
+        return execute(command, environment, copies ? CATCH_UP_SECONDS_MAX : SCRIPT_SECONDS_MAX);
+    }
+
+    private ScriptResult execute(List<String> command, Map<String, String> settings, long secondsMax) {
+        try {
+            // Capture the output in a file, because servers started by the script could keep a pipe open after it
+            // exits. The file is in the cluster directory so that it is cleaned up even if this process is killed.
+            Files.createDirectories(folder);
+            Path output = Files.createTempFile(folder, "script", ".out");
+            try {
+                ProcessBuilder builder =
+                        new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(output.toFile());
+                builder.environment().put("ARGOSY_PROFILE", "none");
+                builder.environment().putAll(settings);
+                Process process = builder.start();
+                process.getOutputStream().close();
+                if (!process.waitFor(secondsMax, TimeUnit.SECONDS)) {
+                    process.destroyForcibly();
+                    throw new IllegalStateException(String.join(" ", command) + " took longer than " + secondsMax
+                            + " s:\n" + Files.readString(output));
+                }
+                return new ScriptResult(process.exitValue(), Files.readString(output, StandardCharsets.UTF_8));
+            } finally {
+                Files.deleteIfExists(output);
+            }
+        } catch (IOException e) {
+            throw new IllegalStateException("cannot run " + command.get(0), e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IllegalStateException("interrupted while running " + command.get(0), e);
+        }
+    }
+
+    /** @param output the script's standard output and standard error, interleaved */
+    public record ScriptResult(int exitCode, String output) {}
+}

@@ -1,0 +1,259 @@
+package io.argosy.chaos.groups;
+
+import io.argosy.chaos.history.GuaranteeViolation;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Checks the sends and deliveries of the broker group test for lost, duplicated and early messages. Messages are
+ * identified by their body, and times are epoch milliseconds. Thread-safe.
+ */
+final class BrokerGroupHistoryChecker {
+    /** The time after a kill during which an in-flight message may also be stored by the other broker group. */
+    static final long IN_FLIGHT_MILLIS = 10_000;
+
+    /**
+     * The time until no client sends to a draining broker group. Clients refresh routes every 30 s; the rest allows for
+     * route propagation and in-flight sends.
+     */
+    static final long ROUTES_MILLIS = 35_000;
+
+    private static final int EXAMPLES_MAX = 20;
+
+    /** The client type of a consumer group. */
+    enum ConsumerType {
+        OWN,
+        OFFICIAL,
+        CLASSIC
+    }
+
+    /** The storage location and ID of a message. */
+    record StoredLocation(String brokerGroup, int queueId, long offset, String id) {}
+
+    private static final class MessageRecord {
+        /** When the send was acknowledged, or 0 if it has not been. */
+        long ackedMillis;
+
+        long dueMillis;
+        boolean rolledBack;
+        boolean ofLoad;
+        final Set<ConsumerType> readers = EnumSet.noneOf(ConsumerType.class);
+        long readMillis;
+
+        @Nullable
+        StoredLocation first;
+
+        @Nullable
+        StoredLocation second;
+    }
+
+    /** The send statistics of one continuously sending client. */
+    static final class SenderStats {
+        long acked;
+        long failed;
+        long lastMillis;
+
+        /** The longest gap between two acknowledgements while a broker group was down. */
+        long gapMillis;
+    }
+
+    /**
+     * @param stalled the number of senders whose longest gap exceeds the limit
+     * @param examples human-readable descriptions of some of the violations
+     */
+    record CheckResult(
+            Map<GuaranteeViolation, Long> anomalies,
+            long failed,
+            long late,
+            long twice,
+            long stalled,
+            List<String> examples) {
+        boolean isGood() {
+            return anomalies.isEmpty() && failed == 0 && late == 0 && stalled == 0;
+        }
+    }
+
+    private final Set<ConsumerType> readersOfLoad;
+    private final long gapMillisMax;
+    private final Map<String, MessageRecord> fates = new HashMap<>();
+    private final Map<String, SenderStats> senders = new TreeMap<>();
+    private final List<String> examples = new ArrayList<>();
+    private long killMillis = Long.MAX_VALUE;
+    private long deadMillis;
+    private long backMillis = Long.MAX_VALUE;
+    private String drained = "";
+    private long drainedMillis;
+
+    BrokerGroupHistoryChecker(Set<ConsumerType> readersOfLoad, long gapMillisMax) {
+        this.readersOfLoad = Set.copyOf(readersOfLoad);
+        this.gapMillisMax = gapMillisMax;
+    }
+
+    private MessageRecord fate(String body) {
+        return fates.computeIfAbsent(body, first -> new MessageRecord());
+    }
+
+    /** Records the acknowledgement of a load message, which every consumer group must receive. */
+    synchronized void acked(String sender, String body, long nowMillis) {
+        SenderStats by = senders.computeIfAbsent(sender, first -> new SenderStats());
+        if (nowMillis >= killMillis && by.lastMillis < backMillis && by.acked > 0) {
+            by.gapMillis = Math.max(by.gapMillis, nowMillis - by.lastMillis);
+        }
+        by.acked++;
+        by.lastMillis = nowMillis;
+        fate(body).ackedMillis = nowMillis;
+        fate(body).ofLoad = true;
+    }
+
+    synchronized void failed(String sender, String why) {
+        senders.computeIfAbsent(sender, first -> new SenderStats()).failed++;
+        example("a send of " + sender + " failed: " + why);
+    }
+
+    /**
+     * Records a backlog message in the broker group to be drained. Only the Argosy client must receive it.
+     *
+     * @param dueMillis the delivery time, or 0 if the message is not delayed
+     */
+    synchronized void filled(String body, long dueMillis, long nowMillis) {
+        fate(body).ackedMillis = nowMillis;
+        fate(body).dueMillis = dueMillis;
+    }
+
+    synchronized void rolledBack(String body) {
+        fate(body).rolledBack = true;
+    }
+
+    synchronized void read(ConsumerType reader, String body) {
+        fate(body).readers.add(reader);
+    }
+
+    /**
+     * Records a delivery to the Argosy client. A redelivery from the same location does not count as a second stored
+     * copy.
+     */
+    synchronized void read(String body, StoredLocation place, long nowMillis) {
+        MessageRecord fate = fate(body);
+        fate.readers.add(ConsumerType.OWN);
+        if (fate.first == null) {
+            fate.first = place;
+            fate.readMillis = nowMillis;
+        } else if (!fate.first.equals(place)) {
+            fate.second = place;
+        }
+    }
+
+    synchronized void killBegins(long nowMillis) {
+        killMillis = nowMillis;
+    }
+
+    synchronized void dead(long nowMillis) {
+        deadMillis = nowMillis;
+    }
+
+    synchronized void back(long nowMillis) {
+        backMillis = nowMillis;
+    }
+
+    synchronized void drained(String brokerGroup, long nowMillis) {
+        drained = brokerGroup;
+        drainedMillis = nowMillis;
+    }
+
+    /** Returns whether at least {@code count} senders have received an acknowledgement since the given time. */
+    synchronized boolean haveSent(int count, long sinceMillis) {
+        return senders.values().stream()
+                        .filter(sender -> sender.acked > 0 && sender.lastMillis >= sinceMillis)
+                        .count()
+                >= count;
+    }
+
+    /** Returns whether all messages acknowledged before the given time have reached their consumers. */
+    synchronized boolean isRead(long beforeMillis) {
+        return fates.values().stream().noneMatch(fate -> fate.ackedMillis < beforeMillis && isMissing(fate));
+    }
+
+    private boolean isMissing(MessageRecord fate) {
+        return fate.ackedMillis > 0
+                && !fate.readers.containsAll(fate.ofLoad ? readersOfLoad : Set.of(ConsumerType.OWN));
+    }
+
+    /** Returns the statistics by sender name. Call this only after the senders have stopped. */
+    synchronized Map<String, SenderStats> senders() {
+        return new TreeMap<>(senders);
+    }
+
+    synchronized long acknowledged() {
+        return fates.values().stream().filter(fate -> fate.ackedMillis > 0).count();
+    }
+
+    synchronized CheckResult verdict() {
+        Map<GuaranteeViolation, Long> anomalies = new EnumMap<>(GuaranteeViolation.class);
+        long late = 0;
+        long twice = 0;
+        for (Map.Entry<String, MessageRecord> each : fates.entrySet()) {
+            MessageRecord fate = each.getValue();
+            for (GuaranteeViolation anomaly : anomalies(fate)) {
+                anomalies.merge(anomaly, 1L, Long::sum);
+                example(anomaly + " " + each.getKey() + ", read by " + fate.readers + ", at " + fate.first + " and "
+                        + fate.second);
+            }
+            twice += fate.second == null ? 0 : 1;
+            if (fate.ofLoad
+                    && fate.first != null
+                    && fate.first.brokerGroup.equals(drained)
+                    && fate.ackedMillis > drainedMillis + ROUTES_MILLIS) {
+                late++;
+                example(each.getKey() + " was stored in " + drained + " long after it began to leave");
+            }
+        }
+        long failed =
+                senders.values().stream().mapToLong(sender -> sender.failed).sum();
+        long stalled = 0;
+        for (Map.Entry<String, SenderStats> each : senders.entrySet()) {
+            long gapMillis = each.getValue().gapMillis;
+            if (gapMillis > gapMillisMax) {
+                stalled++;
+                example(each.getKey() + " had a gap of " + gapMillis + " ms, and --max-gap is " + gapMillisMax);
+            }
+        }
+        return new CheckResult(anomalies, failed, late, twice, stalled, List.copyOf(examples));
+    }
+
+    private List<GuaranteeViolation> anomalies(MessageRecord fate) {
+        List<GuaranteeViolation> found = new ArrayList<>(0);
+        if (isMissing(fate)) {
+            found.add(fate.first == null ? GuaranteeViolation.LOST : GuaranteeViolation.UNDELIVERED);
+        }
+        if (fate.first != null && fate.second != null && !wasRetriedOnKill(fate, fate.first, fate.second)) {
+            found.add(GuaranteeViolation.TWICE);
+        }
+        if (fate.first != null && fate.readMillis < fate.dueMillis) {
+            found.add(GuaranteeViolation.EARLY);
+        }
+        if (fate.first != null && fate.rolledBack) {
+            found.add(GuaranteeViolation.ABORTED);
+        }
+        return found;
+    }
+
+    private boolean wasRetriedOnKill(MessageRecord fate, StoredLocation one, StoredLocation other) {
+        return one.id.equals(other.id)
+                && !one.brokerGroup.equals(other.brokerGroup)
+                && fate.ackedMillis >= killMillis
+                && fate.ackedMillis <= deadMillis + IN_FLIGHT_MILLIS;
+    }
+
+    private void example(String text) {
+        if (examples.size() < EXAMPLES_MAX) {
+            examples.add(text);
+        }
+    }
+}

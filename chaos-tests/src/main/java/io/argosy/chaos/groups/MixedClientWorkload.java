@@ -1,0 +1,239 @@
+package io.argosy.chaos.groups;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.argosy.chaos.NodeJsClientScripts;
+import io.argosy.chaos.PollingWaiter;
+import io.argosy.chaos.RocketMqGrpcClients;
+import io.argosy.chaos.groups.BrokerGroupHistoryChecker.ConsumerType;
+import io.argosy.chaos.load.ClientStartupRetrier;
+import io.argosy.client.ArgosyClient;
+import io.argosy.client.ConsumeResult;
+import io.argosy.client.Message;
+import io.argosy.client.Producer;
+import java.io.BufferedReader;
+import java.io.Closeable;
+import java.io.IOException;
+import java.io.Writer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+import org.apache.rocketmq.client.apis.ClientException;
+
+/**
+ * Runs clients that continuously send to and consume one topic. The Argosy client and the RocketMQ gRPC Java client run
+ * in this process; the Node.js client and the remoting client run in child processes. Failed sends are not retried
+ * beyond the client library's own retries.
+ */
+final class MixedClientWorkload implements AutoCloseable {
+    static final String TOPIC = "load";
+
+    /** The maximum number of in-flight sends per in-process client. */
+    private static final int IN_FLIGHT_MAX = 5_000;
+
+    private final BrokerGroupHistoryChecker judge;
+    private final String endpoints;
+    private final Path folder;
+    private final long pauseMillis;
+    private final AtomicBoolean stopping = new AtomicBoolean();
+    private final List<Thread> senders = new ArrayList<>();
+    private final List<ClientProcess> programs = new ArrayList<>();
+    private final List<Closeable> official = new ArrayList<>();
+    private Optional<ClientProcess> node = Optional.empty();
+
+    /** A client in a child process, which reads commands and reports events, one per line. */
+    private static final class ClientProcess {
+        private final Process process;
+        private final Writer commands;
+        private volatile boolean stopped;
+
+        ClientProcess(Process process) {
+            this.process = process;
+            this.commands = process.outputWriter(UTF_8);
+        }
+
+        void tell(String... words) throws IOException {
+            commands.write(String.join("\t", words) + "\n");
+            commands.flush();
+        }
+    }
+
+    /** @param rate the maximum number of messages per second for each client */
+    MixedClientWorkload(BrokerGroupHistoryChecker judge, String endpoints, Path folder, int rate) {
+        this.judge = judge;
+        this.endpoints = endpoints;
+        this.folder = folder;
+        this.pauseMillis = Math.max(1, 1000 / rate);
+    }
+
+    int senders() {
+        return senders.size() + programs.size();
+    }
+
+    /** Starts a push consumer, which runs until {@code client} is closed. */
+    static void read(ArgosyClient client, String group, String topic, BrokerGroupHistoryChecker judge) {
+        client.pushConsumer(group)
+                .subscribe(topic)
+                .concurrency(2)
+                .listener(message -> {
+                    judge.read(
+                            new String(message.body(), UTF_8),
+                            new BrokerGroupHistoryChecker.StoredLocation(
+                                    message.queue().group().intern(),
+                                    message.queue().queueId(),
+                                    message.queueOffset(),
+                                    message.messageId()),
+                            System.currentTimeMillis());
+                    return ConsumeResult.SUCCESS;
+                })
+                .build();
+    }
+
+    void startArgosy(ArgosyClient client) {
+        read(client, "own", TOPIC, judge);
+        Producer producer = client.producer().build();
+        send("own", body -> producer.sendAsync(Message.of(TOPIC, body.getBytes(UTF_8))));
+    }
+
+    void official() throws ClientException {
+        RocketMqGrpcClients client = new RocketMqGrpcClients(endpoints, false);
+        official.add(ClientStartupRetrier.retry(() -> client.pushConsumer("official", TOPIC, message -> {
+            judge.read(ConsumerType.OFFICIAL, UTF_8.decode(message.getBody()).toString());
+            return org.apache.rocketmq.client.apis.consumer.ConsumeResult.SUCCESS;
+        })));
+        var producer = ClientStartupRetrier.retry(() -> client.producer(TOPIC));
+        official.add(producer);
+        send("java", body -> producer.sendAsync(RocketMqGrpcClients.message(TOPIC, body)));
+    }
+
+    private void send(String name, Function<String, CompletableFuture<?>> send) {
+        Semaphore room = new Semaphore(IN_FLIGHT_MAX);
+        Thread thread = new Thread(
+                () -> {
+                    for (int number = 0; !stopping.get(); number++) {
+                        String body = name + "-" + number;
+                        room.acquireUninterruptibly();
+                        var unused = send.apply(body).whenComplete((receipt, failure) -> {
+                            if (failure == null) {
+                                judge.acked(name, body, System.currentTimeMillis());
+                            } else {
+                                judge.failed(name, failure.toString());
+                            }
+                            room.release();
+                        });
+                        PollingWaiter.pause(pauseMillis);
+                    }
+                    room.acquireUninterruptibly(IN_FLIGHT_MAX);
+                },
+                "sends of " + name);
+        thread.setDaemon(true);
+        thread.start();
+        senders.add(thread);
+    }
+
+    void node(Path home) throws IOException {
+        node = Optional.of(start(
+                "node",
+                NodeJsClientScripts.install(home).command(folder, "send.js", endpoints, TOPIC, "" + pauseMillis)));
+    }
+
+    /**
+     * Restarts the Node.js client, which never refreshes a topic's route. Operators must do the same before they remove
+     * a broker group.
+     */
+    void restartNode(Path home) throws IOException {
+        if (node.isPresent()) {
+            ClientProcess old = node.get();
+            old.tell("stop");
+            PollingWaiter.await("the Node.js client stops to send", () -> old.stopped);
+            old.process.destroyForcibly();
+            programs.remove(old);
+            node(home);
+        }
+    }
+
+    /** Returns whether the integration test build has downloaded the remoting client's libraries. */
+    static boolean hasRemoting(Path home) {
+        return Files.isDirectory(remotingLibraries(home));
+    }
+
+    private static Path remotingLibraries(Path home) {
+        return home.resolve("chaos-tests/target/classic-clients/4.9.8");
+    }
+
+    void startRemoting(Path home) throws IOException {
+        ClientProcess program = start(
+                "classic",
+                new ProcessBuilder(
+                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        "-XX:TieredStopAtLevel=1",
+                        "-XX:+UseSerialGC",
+                        "-Xmx256m",
+                        "-Duser.home=" + folder,
+                        "-Dpause=" + pauseMillis,
+                        "-cp",
+                        remotingLibraries(home) + "/*",
+                        home.resolve("chaos-tests/src/test/resources/classic/ClassicProgram.java")
+                                .toString(),
+                        endpoints));
+        program.tell("consume", "classic", TOPIC);
+        program.tell("load", "plain", "senders", TOPIC);
+    }
+
+    private ClientProcess start(String name, ProcessBuilder command) throws IOException {
+        ClientProcess program = new ClientProcess(
+                command.redirectError(folder.resolve("logs/" + name + ".log").toFile())
+                        .start());
+        programs.add(program);
+        Thread thread = new Thread(() -> listen(name, program), "lines of " + name);
+        thread.setDaemon(true);
+        thread.start();
+        return program;
+    }
+
+    private void listen(String name, ClientProcess program) {
+        try (BufferedReader lines = program.process.inputReader(UTF_8)) {
+            for (String line = lines.readLine(); line != null; line = lines.readLine()) {
+                String[] words = line.split("\t", -1);
+                switch (words[0]) {
+                    case "> acked" -> judge.acked(name, words[2], System.currentTimeMillis());
+                    case "> refused", "> failed" -> judge.failed(name, line);
+                    case "> got" -> judge.read(ConsumerType.CLASSIC, words[2]);
+                    case "> stopped" -> program.stopped = true;
+                    default -> {} // Ignore output from the client library.
+                }
+            }
+        } catch (IOException e) {
+            if (!program.stopped) {
+                judge.failed(name, "its output cannot be read: " + e);
+            }
+        }
+    }
+
+    /** Stops the producers and waits until every send has completed. Consumers keep running. */
+    void stopSending() throws IOException, InterruptedException {
+        stopping.set(true);
+        for (ClientProcess program : programs) {
+            program.tell("stop");
+        }
+        PollingWaiter.await("clients stop to send", () -> programs.stream().allMatch(program -> program.stopped));
+        for (Thread sender : senders) {
+            sender.join();
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        stopping.set(true);
+        programs.forEach(program -> program.process.destroyForcibly());
+        for (Closeable client : official) {
+            client.close();
+        }
+    }
+}

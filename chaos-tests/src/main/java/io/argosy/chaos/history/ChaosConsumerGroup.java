@@ -1,0 +1,78 @@
+package io.argosy.chaos.history;
+
+/** The consumer groups of a chaos run, each with its topic and consumer behavior. */
+public enum ChaosConsumerGroup {
+    /** Argosy simple consumers that leave some messages unacknowledged. */
+    SIMPLE("chaos-simple", ChaosTopic.MAIN),
+    /** Argosy push consumers whose listeners occasionally fail. */
+    PUSHED("chaos-pushed", ChaosTopic.MAIN),
+    /** Pull consumers that share the queues and commit their offsets. */
+    SHARED("chaos-shared", ChaosTopic.MAIN),
+    /** Push consumers of the RocketMQ gRPC client. */
+    OFFICIAL("chaos-official", ChaosTopic.MAIN),
+    ORDERED("chaos-ordered", ChaosTopic.SEQUENCES),
+    OFFICIAL_ORDERED("chaos-official-ordered", ChaosTopic.SEQUENCES),
+    /** Simple consumers of the RocketMQ gRPC client. */
+    OFFICIAL_SIMPLE("chaos-official-simple", ChaosTopic.SEQUENCES),
+    /** A push consumer of the RocketMQ Node.js client. */
+    NODE_ORDERED("chaos-node-ordered", ChaosTopic.SEQUENCES),
+    /** A simple consumer of the RocketMQ Node.js client. */
+    NODE_SIMPLE("chaos-node-simple", ChaosTopic.SEQUENCES),
+    /** Push consumers that nack every message. */
+    REFUSING("chaos-refusing", ChaosTopic.FAILING),
+    /** A single pull consumer that seeks back and forth, and so may skip messages. */
+    SEEKING("chaos-seeking", ChaosTopic.MAIN),
+    /**
+     * Consumers that atomically acknowledge each message and send a copy to the {@link #RESULTS} topic. Their
+     * deliveries are derived from that topic.
+     */
+    PROCESSING("chaos-processing", ChaosTopic.FAILING),
+    /**
+     * Consumers that hang or crash on the first message of a message group. {@code PoisonMessageFaults} starts and stops them.
+     */
+    STUCK("chaos-stuck-workers", ChaosTopic.STUCK);
+
+    /** The output topic of {@link #PROCESSING}. */
+    public static final String RESULTS = "chaos-results";
+
+    /** The maximum delivery attempts of {@link #REFUSING} and {@link #STUCK}. */
+    public static final int FEW_ATTEMPTS = 2;
+
+    private static final int USUAL_ATTEMPTS = 17;
+
+    private final String title;
+    private final ChaosTopic topic;
+
+    ChaosConsumerGroup(String title, ChaosTopic topic) {
+        this.title = title;
+        this.topic = topic;
+    }
+
+    public String title() {
+        return title;
+    }
+
+    public ChaosTopic topic() {
+        return topic;
+    }
+
+    /** Returns the number of delivery attempts after which a message moves to the dead-letter queue. */
+    int attempts() {
+        return this == REFUSING || this == STUCK ? FEW_ATTEMPTS : USUAL_ATTEMPTS;
+    }
+
+    /** Returns whether this consumer group may receive messages of the given kind. */
+    boolean reads(ChaosMessageKind sort) {
+        return topic == sort.topic() && sort != ChaosMessageKind.PASSING;
+    }
+
+    /** Returns whether this consumer group's deliveries are known only at the end of the run. */
+    boolean isReadInTheEnd() {
+        return this == PROCESSING;
+    }
+
+    /** Returns whether this consumer group must receive every message of the given kind. */
+    boolean mustGet(ChaosMessageKind sort) {
+        return reads(sort) && this != SEEKING;
+    }
+}

@@ -1,0 +1,450 @@
+package io.argosy.chaos.history;
+
+import io.argosy.chaos.history.MessageHistoryTable.Block;
+import io.argosy.chaos.history.MessageHistoryTable.GroupDeliveries;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Collects the clients' events and checks them against the delivery guarantees. Events of one process must be added in
+ * order; those of different processes may interleave. Call {@link #finish} after the contents of all queues have been
+ * added as {@link HistoryEvent#found} events. Thread-safe.
+ */
+@SuppressWarnings("EnumOrdinal") // The ordinals are used only within one run.
+public final class ChaosHistoryChecker {
+
+    private static final ChaosConsumerGroup[] GROUPS = ChaosConsumerGroup.values();
+
+    /** The maximum time for a consumer's acknowledgement to reach the broker while there is a leader. */
+    private static final int ACK_MILLIS = 5_000;
+
+    /** The state of the final read of one queue. */
+    private static final class QueueScan {
+        private long next = -1;
+        /** The latest send start time among the messages read so far. */
+        private int newestBegan;
+        /** The highest message ID read so far, by producer or by message group. */
+        private final Map<Long, Long> newest = new HashMap<>();
+    }
+
+    /**
+     * A pull consumer skipped ahead to {@code offset}, which is valid only if retention deleted the skipped messages.
+     */
+    private record OffsetJump(int place, long offset, String what) {}
+
+    /** Two messages of one message group that are consecutive in the log. */
+    private record ConsecutivePair(long before, long id) {}
+
+    private record DeadLetter(ChaosConsumerGroup group, long id) {}
+
+    private final long baseNanos;
+    private final long baseMillis;
+    private final MessageHistoryTable ledger = new MessageHistoryTable();
+    private final Map<Integer, QueueScan> queues = new HashMap<>();
+    /** The next expected offset of each pull consumer, by reader and queue number. */
+    private final Map<Long, Map<Integer, Long>> readers = new HashMap<>();
+
+    private final List<OffsetJump> jumps = new ArrayList<>();
+    private final OffsetCommitChecker commits = new OffsetCommitChecker();
+    private final RetentionTrimTracker trims = new RetentionTrimTracker();
+    /** The queue number of each message group. */
+    private final Map<Long, Integer> sequences = new HashMap<>();
+    /** Counts by consumer group: acknowledged messages, and redeliveries long after an acknowledgement. */
+    private final long[] done = new long[GROUPS.length];
+
+    private final long[] again = new long[GROUPS.length];
+    private final FifoExclusivityChecker turns = new FifoExclusivityChecker();
+    /** Each FIFO message, paired with its predecessor in its message group. */
+    private final List<ConsecutivePair> neighbours = new ArrayList<>();
+
+    private final List<DeadLetter> deadLetters = new ArrayList<>();
+    private final AnomalyCollector anomalies = new AnomalyCollector();
+    private long delivered;
+    private long deliveredAgain;
+
+    /** Creates the history of a run that starts at the given monotonic and wall-clock times. */
+    public ChaosHistoryChecker(long baseNanos, long baseMillis) {
+        this.baseNanos = baseNanos;
+        this.baseMillis = baseMillis;
+    }
+
+    public AnomalyCollector anomalies() {
+        return anomalies;
+    }
+
+    /** Returns the {@code nanoTime} at which the run started. */
+    public long baseNanos() {
+        return baseNanos;
+    }
+
+    /** Converts a {@code nanoTime} value to milliseconds since the start of the run. */
+    public long millis(long nanos) {
+        return (nanos - baseNanos) / 1_000_000;
+    }
+
+    private int short32(long nanos) {
+        return (int) millis(nanos) + MessageHistoryTable.BEGIN_MILLIS;
+    }
+
+    private int day(long millis) {
+        return (int) (millis - baseMillis) + MessageHistoryTable.BEGIN_MILLIS;
+    }
+
+    /**
+     * Records a period in which a leader, connection or client failed. The broker may treat deliveries from that period
+     * as lost.
+     */
+    public synchronized void faulty(long fromNanos, long toNanos) {
+        turns.faulty(fromNanos - baseNanos, toNanos - baseNanos);
+    }
+
+    /** Records that a client process has exited. */
+    public synchronized void clientDied(long client, long nowNanos) {
+        turns.died(client, nowNanos - baseNanos);
+    }
+
+    /** Records a period in which a client process was suspended. */
+    public synchronized void clientPaused(long client, long fromNanos, long toNanos) {
+        turns.paused(client, fromNanos - baseNanos, toNanos - baseNanos);
+    }
+
+    /**
+     * Records that consumers are shutting down from now on, so their messages may be redelivered to other consumers.
+     */
+    public synchronized void consumersLeave(long nowNanos) {
+        turns.closed(nowNanos - baseNanos);
+    }
+
+    /** Records that retention has deleted a queue's messages before the given offset. */
+    public synchronized void begins(int place, long offset) {
+        trims.begins(place, offset);
+    }
+
+    // ---- events
+
+    public synchronized void add(HistoryEvent fact) {
+        switch (fact.kind()) {
+            case BEGINS -> at(fact).put(fact.place(), fact.offset());
+            case POLLED -> polled(fact);
+            case COMMITTED -> commits.committed(fact);
+            case RESUMED -> commits.resumed(fact);
+            case BROKEN -> anomalies.add(GuaranteeViolation.CORRUPT, "at " + location(fact), -1, 0);
+            default -> {
+                if (MessageHistoryTable.isValidId(fact.id())) {
+                    ofMessage(fact, ledger.block(fact.id()), MessageHistoryTable.index(fact.id()));
+                } else {
+                    anomalies.add(GuaranteeViolation.PHANTOM, "id " + fact.id(), -1, 0);
+                }
+            }
+        }
+    }
+
+    private void ofMessage(HistoryEvent fact, Block block, int i) {
+        switch (fact.kind()) {
+            case SENT -> {
+                block.sorts[i] = (byte) (fact.which() + 1);
+                block.began[i] = short32(fact.beganNanos());
+                block.tags[i] = (int) fact.offset();
+                if (fact.millis() != 0) {
+                    block.due[i] = day(fact.millis());
+                }
+            }
+            case STORED -> {
+                raiseOutcome(block, i, RecordedSendOutcome.STORED);
+                block.ended[i] = short32(fact.endedNanos());
+                if (fact.place() >= 0) {
+                    block.places[i] = fact.place() + 1;
+                    block.offsets[i] = (int) fact.offset();
+                }
+            }
+            case NEVER -> raiseOutcome(block, i, RecordedSendOutcome.NEVER);
+            case UNKNOWN -> raiseOutcome(block, i, RecordedSendOutcome.UNKNOWN);
+            case UNSURE -> raiseOutcome(block, i, RecordedSendOutcome.UNSURE);
+            case ENDING -> block.due[i] = earlier(block.due[i], short32(fact.beganNanos()));
+            case DELIVERED -> delivered(fact, block.seenBy(fact.which()), i);
+            case ACKNOWLEDGING -> {
+                GroupDeliveries unused = done(fact, block, i);
+                workEnds(fact);
+            }
+            case FAILED -> workEnds(fact);
+            case ACKNOWLEDGED -> {
+                GroupDeliveries seen = done(fact, block, i);
+                seen.acknowledged[i] = earlier(seen.acknowledged[i], short32(fact.endedNanos()));
+                workEnds(fact);
+            }
+            case FOUND -> found(fact, block, i);
+            case LETTER -> {
+                block.deadLetters[i] = increment(block.deadLetters[i]);
+                deadLetters.add(new DeadLetter(GROUPS[fact.which()], fact.id()));
+            }
+            case NOTHING, BEGINS, POLLED, COMMITTED, RESUMED, BROKEN ->
+                throw new IllegalArgumentException(fact + " is about no message");
+        }
+    }
+
+    private void workEnds(HistoryEvent fact) {
+        if (GROUPS[fact.which()].topic().isFifo()) {
+            turns.ends(fact.which(), fact.offset(), fact.id(), fact.beganNanos() - baseNanos);
+        }
+    }
+
+    private GroupDeliveries done(HistoryEvent fact, Block block, int i) {
+        GroupDeliveries seen = block.seenBy(fact.which());
+        done[fact.which()] += seen.acknowledging[i] == 0 ? 1 : 0;
+        seen.acknowledging[i] = earlier(seen.acknowledging[i], short32(fact.beganNanos()));
+        return seen;
+    }
+
+    private static void raiseOutcome(Block block, int i, RecordedSendOutcome fate) {
+        block.fates[i] = (byte) Math.max(block.fates[i], fate.ordinal());
+    }
+
+    private static int earlier(int known, int now) {
+        return known == 0 ? now : Math.min(known, now);
+    }
+
+    private static byte increment(byte count) {
+        return (byte) Math.min(100, count + 1);
+    }
+
+    private void delivered(HistoryEvent fact, GroupDeliveries seen, int i) {
+        if (fact.which() != ChaosConsumerGroup.SEEKING.ordinal()) {
+            delivered++;
+            deliveredAgain += seen.times[i] > 0 ? 1 : 0;
+        }
+        if (GROUPS[fact.which()].topic().isFifo()) {
+            turns.begins(fact.which(), fact.offset(), fact.id(), fact.endedNanos() - baseNanos);
+        }
+        seen.times[i] = increment(seen.times[i]);
+        if (seen.acknowledging[i] != 0 && short32(fact.endedNanos()) > seen.acknowledging[i] + ACK_MILLIS) {
+            again[fact.which()]++;
+        }
+        seen.got[i] = earlier(seen.got[i], short32(fact.endedNanos()));
+        seen.gotDay[i] = earlier(seen.gotDay[i], day(fact.millis()));
+        if (fact.beganNanos() != 0) {
+            seen.asked[i] = Math.max(seen.asked[i], short32(fact.beganNanos()));
+        }
+    }
+
+    /** Returns the expected offsets of the event's pull consumer. One process can read for several consumer groups. */
+    private Map<Integer, Long> at(HistoryEvent fact) {
+        return readers.computeIfAbsent(fact.id() << 8 | fact.which(), first -> new HashMap<>());
+    }
+
+    private void polled(HistoryEvent fact) {
+        Long next = at(fact).put(fact.place(), fact.offset() + 1);
+        if (next != null && fact.offset() == next) {
+            return;
+        }
+        String what = "reader " + fact.id() + " got " + location(fact) + " where " + next + " belongs";
+        if (next == null || fact.offset() < next) {
+            anomalies.add(GuaranteeViolation.SKIPPED, what, -1, 0);
+        } else {
+            jumps.add(new OffsetJump(fact.place(), fact.offset(), what));
+        }
+    }
+
+    // ---- the log
+
+    private void found(HistoryEvent fact, Block block, int i) {
+        QueueScan read = queues.computeIfAbsent(fact.place(), first -> new QueueScan());
+        long expected = read.next < 0 ? trims.begin(fact.place()) : read.next;
+        if (fact.offset() != expected) {
+            report(GuaranteeViolation.GAP, location(fact) + " comes where " + expected + " belongs", fact.id());
+        }
+        read.next = fact.offset() + 1;
+        trims.found(fact.place(), fact.offset(), block, i);
+        block.copies[i] = increment(block.copies[i]);
+        if (block.copies[i] == 2) {
+            report(GuaranteeViolation.TWICE, text(fact.id()) + ", again at " + location(fact), fact.id());
+        }
+        if (block.places[i] != 0 && (block.places[i] != fact.place() + 1 || block.offsets[i] != (int) fact.offset())) {
+            report(GuaranteeViolation.MOVED, text(fact.id()) + " is at " + location(fact), fact.id());
+        }
+        if (block.isSent(i)) {
+            inOrder(fact, block.sort(i), block, i, read);
+        }
+    }
+
+    private static String location(HistoryEvent fact) {
+        return fact.place() + "@" + fact.offset();
+    }
+
+    private void inOrder(HistoryEvent fact, ChaosMessageKind sort, Block block, int i, QueueScan read) {
+        long id = fact.id();
+        if (sort.isPlacedAtOnce()) {
+            if (block.ended[i] != 0 && read.newestBegan > block.ended[i]) {
+                report(
+                        GuaranteeViolation.DISORDER,
+                        text(id) + " comes after one that was sent once this was there",
+                        id);
+            }
+            read.newestBegan = Math.max(read.newestBegan, block.began[i]);
+        }
+        if (sort == ChaosMessageKind.ORDERED || sort.isFifo()) {
+            long key = sort.isFifo() ? ledger.messageGroup(id) : id >>> 32 << 32 | 0xffff_ffffL;
+            if (sort.isFifo() && sequences.merge(key, fact.place(), (known, now) -> known) != fact.place()) {
+                report(
+                        GuaranteeViolation.DISORDER,
+                        text(id) + " is in another queue than others of its message group: " + location(fact),
+                        id);
+            }
+            Long before = read.newest.get(key);
+            if (before != null && before > id) {
+                // A message whose send had an unknown outcome may be stored out of order.
+                if (sort == ChaosMessageKind.ORDERED || block.fate(i) == RecordedSendOutcome.STORED) {
+                    report(GuaranteeViolation.DISORDER, text(id) + " comes after number " + (int) (long) before, id);
+                }
+                return;
+            }
+            if (before != null && sort.isFifo()) {
+                neighbours.add(new ConsecutivePair(before, id));
+            }
+            read.newest.put(key, id);
+        }
+    }
+
+    /**
+     * Checks that no consumer group received a FIFO message before its predecessor was acknowledged or dead-lettered.
+     */
+    private void checkFifoOrder(long before, long id, Set<DeadLetter> buried) {
+        Block block = ledger.block(id);
+        int i = MessageHistoryTable.index(id);
+        Block blockBefore = ledger.block(before);
+        int indexBefore = MessageHistoryTable.index(before);
+        for (ChaosConsumerGroup group : GROUPS) {
+            if (!group.topic().isFifo()
+                    || block.times(group, i) == 0
+                    || buried.contains(new DeadLetter(group, before))) {
+                continue;
+            }
+            int got = block.seenBy(group.ordinal()).got[i];
+            int done = blockBefore.seenBy(group.ordinal()).acknowledging[indexBefore];
+            if (done == 0 || got < done) {
+                anomalies.add(
+                        GuaranteeViolation.OVERTAKEN,
+                        text(id) + " came to " + group.title() + " while " + text(before) + " was not done",
+                        id,
+                        got - MessageHistoryTable.BEGIN_MILLIS);
+            }
+        }
+    }
+
+    // ---- final check
+
+    /** The message counts of a run. The component names are fields of {@code result.json}. */
+    public record Totals(
+            long sent,
+            long stored,
+            long failed,
+            long unknown,
+            long unknownButStored,
+            long delivered,
+            long again,
+            long messageGroups) {}
+
+    /**
+     * Runs the final checks and returns the totals.
+     *
+     * @param groups the consumer groups that took part in the run
+     * @param whole whether all queues were read to the end; if false, missing messages are not reported
+     */
+    public synchronized Totals finish(Set<ChaosConsumerGroup> groups, boolean whole) {
+        for (OffsetJump jump : jumps) {
+            if (jump.offset > trims.begin(jump.place)) {
+                anomalies.add(GuaranteeViolation.SKIPPED, jump.what, -1, 0);
+            }
+        }
+        commits.check(anomalies, this::millis);
+        turns.check(ledger, anomalies);
+        Set<DeadLetter> buried = Set.copyOf(deadLetters);
+        neighbours.forEach(pair -> checkFifoOrder(pair.before, pair.id, buried));
+        buried.forEach(this::checkDeadLetter);
+        for (ChaosConsumerGroup group : groups) {
+            int number = group.ordinal();
+            // Tolerate some redeliveries, because acknowledgements can be lost when a connection or client fails.
+            if (group != ChaosConsumerGroup.SEEKING && again[number] > 100 && again[number] * 5 > done[number]) {
+                anomalies.add(
+                        GuaranteeViolation.AFTER_ACK,
+                        group.title() + " got " + again[number] + " of " + done[number]
+                                + " messages again long after it was done with them",
+                        -1,
+                        0);
+            }
+        }
+        FinalMessageChecker verdict = new FinalMessageChecker(ledger, trims, anomalies, groups, whole);
+        return verdict.totals(delivered, deliveredAgain, sequences.size());
+    }
+
+    /**
+     * Checks that a message was not dead-lettered too early. A failover may count one extra attempt, an operator may
+     * move a stuck message, and retention immediately dead-letters unfinished messages that it deletes.
+     */
+    private void checkDeadLetter(DeadLetter letter) {
+        Block block = ledger.block(letter.id);
+        int i = MessageHistoryTable.index(letter.id);
+        int times = block.times(letter.group, i);
+        if (block.isSent(i)
+                && block.sort(i) != ChaosMessageKind.STUCK
+                && !trims.mayBeTrimmed(block, i)
+                && times + 1 < letter.group.attempts()) {
+            report(
+                    GuaranteeViolation.LETTER_EARLY,
+                    text(letter.id) + " of " + letter.group.title() + ", worked on " + times + " times",
+                    letter.id);
+        }
+    }
+
+    /** Returns whether the message was ever delivered to the consumer group. */
+    public synchronized boolean wasDelivered(ChaosConsumerGroup group, long id) {
+        return ledger.block(id).times(group, MessageHistoryTable.index(id)) > 0;
+    }
+
+    /** Returns the number of deliveries still outstanding, summed over the given consumer groups. */
+    public synchronized long awaited(Set<ChaosConsumerGroup> groups) {
+        long[] count = new long[1];
+        ledger.forEach((first, block) -> {
+            for (int i = 0; i < MessageHistoryTable.BLOCK; i++) {
+                if (!block.isSent(i) || !block.mustBeDelivered(i) || trims.mayBeTrimmed(block, i)) {
+                    continue;
+                }
+                for (ChaosConsumerGroup group : groups) {
+                    if (!group.isReadInTheEnd() && group.mustGet(block.sort(i)) && block.times(group, i) == 0) {
+                        count[0]++;
+                    }
+                }
+            }
+        });
+        return count[0];
+    }
+
+    /** Returns the number of messages that must end up in the dead-letter queue. */
+    public synchronized long failing() {
+        long[] count = new long[1];
+        ledger.forEach((first, block) -> {
+            for (int i = 0; i < MessageHistoryTable.BLOCK; i++) {
+                if (block.isSent(i) && block.sort(i) == ChaosMessageKind.FAILING && block.mustBeDelivered(i)) {
+                    count[0]++;
+                }
+            }
+        });
+        return count[0];
+    }
+
+    /** Returns when a message's send started, in milliseconds since the start of the run, or 0 if not yet known. */
+    public synchronized long beganMillis(long id) {
+        return ledger.beganMillis(id);
+    }
+
+    private String text(long id) {
+        return ledger.text(id);
+    }
+
+    /** Records an anomaly at the time when the message was sent. */
+    private void report(GuaranteeViolation kind, String what, long id) {
+        anomalies.add(kind, what, id, beganMillis(id));
+    }
+}

@@ -1,0 +1,45 @@
+package io.argosy.chaos.history;
+
+/** The kinds of messages in a chaos run, each with its own guarantee. */
+public enum ChaosMessageKind {
+    /** Must be stored in send order relative to the producer's other messages to the same queue. */
+    ORDERED(ChaosTopic.MAIN),
+    /** Has no ordering guarantee and may be stored in any queue. */
+    PLAIN(ChaosTopic.MAIN),
+    /** A delayed message, which must not be delivered before its delivery time. */
+    LATER(ChaosTopic.MAIN),
+    /** A transactional message, which must not be delivered before its transaction commits. */
+    HALF(ChaosTopic.MAIN),
+    /** Part of an atomic send, of which either all messages or none must be stored. */
+    TOGETHER(ChaosTopic.MAIN),
+    /** A FIFO message, which must be delivered in order and one at a time within its message group. */
+    SEQUENCE(ChaosTopic.SEQUENCES),
+    /** Is always nacked, and must reach the dead-letter queue exactly once. */
+    FAILING(ChaosTopic.FAILING),
+    /** Crashes or hangs every consumer that processes it, until the broker or an operator dead-letters it. */
+    STUCK(ChaosTopic.STUCK),
+    /** Is queued behind a {@link #STUCK} message in its message group, and must not be dead-lettered. */
+    WAITING(ChaosTopic.STUCK),
+    /** Is sent to a temporary topic, which the sender reads back before deleting it. */
+    PASSING(ChaosTopic.MAIN);
+
+    private final ChaosTopic topic;
+
+    ChaosMessageKind(ChaosTopic topic) {
+        this.topic = topic;
+    }
+
+    public ChaosTopic topic() {
+        return topic;
+    }
+
+    /** Returns whether messages of this kind have a message group. */
+    boolean isFifo() {
+        return topic.isFifo();
+    }
+
+    /** Returns whether messages of this kind get their queue offset when they are sent, rather than later. */
+    boolean isPlacedAtOnce() {
+        return this != LATER && this != HALF;
+    }
+}

@@ -1,0 +1,158 @@
+package io.argosy.chaos.history;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Checks that each consumer group processes only one message of a message group at a time, across all its consumers.
+ * Times are nanoseconds since the start of the run.
+ *
+ * <p>A concurrent redelivery is allowed only in the cases that docs/concepts/guarantees.md lists: the client was killed
+ * or suspended, or the message was delivered while a leader, connection or client was failing.
+ */
+@SuppressWarnings("EnumOrdinal") // The ordinals are used only within one run.
+final class FifoExclusivityChecker {
+
+    private static final long SECOND = 1_000_000_000;
+
+    /**
+     * The pause after which a client's messages may be redelivered. The broker drops a client after 12 s without
+     * contact, and the connection may have ended before the pause began.
+     */
+    private static final long AWAY_NANOS = 10 * SECOND;
+
+    /**
+     * The minimum time before a possibly lost delivery is repeated. The broker waits 30 s, but the first delivery may
+     * have spent some of that time in the client's buffer.
+     */
+    private static final long AGAIN_NANOS = 20 * SECOND;
+
+    private record Span(long fromNanos, long toNanos) {}
+
+    /** One message delivered to one consumer. */
+    private record Delivery(int group, long client, long id) {}
+
+    /** The messages of one message group in one consumer group. */
+    private record MessageGroupKey(int group, long messageGroup) {}
+
+    private static final class ProcessingSpan {
+        private final Delivery copy;
+        private final long fromNanos;
+        private long toNanos = Long.MAX_VALUE;
+
+        private ProcessingSpan(Delivery copy, long fromNanos) {
+            this.copy = copy;
+            this.fromNanos = fromNanos;
+        }
+    }
+
+    private final List<ProcessingSpan> works = new ArrayList<>();
+    private final Map<Delivery, Deque<ProcessingSpan>> open = new HashMap<>();
+    private final Map<Long, Long> ends = new HashMap<>();
+    private final Map<Long, List<Span>> away = new HashMap<>();
+    private final List<Span> faults = new ArrayList<>();
+    private long closedNanos = Long.MAX_VALUE;
+
+    void begins(int group, long client, long id, long nowNanos) {
+        Delivery copy = new Delivery(group, client, id);
+        ProcessingSpan work = new ProcessingSpan(copy, nowNanos);
+        works.add(work);
+        open.computeIfAbsent(copy, first -> new ArrayDeque<>()).add(work);
+    }
+
+    /** Records that a consumer is about to acknowledge or nack a message. */
+    void ends(int group, long client, long id, long nowNanos) {
+        Delivery copy = new Delivery(group, client, id);
+        Deque<ProcessingSpan> begun = open.get(copy);
+        if (begun != null) {
+            begun.remove().toNanos = nowNanos;
+            if (begun.isEmpty()) {
+                open.remove(copy);
+            }
+        }
+    }
+
+    /** Records that a client process has exited, which ends all its processing. */
+    void died(long client, long nowNanos) {
+        ends.put(client, nowNanos);
+    }
+
+    void paused(long client, long fromNanos, long toNanos) {
+        away.computeIfAbsent(client, first -> new ArrayList<>()).add(new Span(fromNanos, toNanos));
+    }
+
+    /** Records a period of leader or connection failure. Messages in flight during that period may be redelivered. */
+    void faulty(long fromNanos, long toNanos) {
+        faults.add(new Span(fromNanos, toNanos));
+    }
+
+    /** Records that consumers are shutting down. Later deliveries are not checked. */
+    void closed(long nowNanos) {
+        closedNanos = Math.min(closedNanos, nowNanos);
+    }
+
+    void check(MessageHistoryTable ledger, AnomalyCollector anomalies) {
+        Map<MessageGroupKey, List<ProcessingSpan>> lines = new HashMap<>();
+        for (ProcessingSpan work : works) {
+            if (work.fromNanos < closedNanos && ledger.isFifo(work.copy.id)) {
+                lines.computeIfAbsent(
+                                new MessageGroupKey(work.copy.group, ledger.messageGroup(work.copy.id)),
+                                first -> new ArrayList<>())
+                        .add(work);
+            }
+        }
+        lines.values().forEach(line -> check(line, ledger, anomalies));
+    }
+
+    private void check(List<ProcessingSpan> line, MessageHistoryTable ledger, AnomalyCollector anomalies) {
+        line.sort(Comparator.comparingLong(work -> work.fromNanos));
+        List<ProcessingSpan> inWork = new ArrayList<>();
+        for (ProcessingSpan next : line) {
+            inWork.removeIf(work -> endNanos(work) <= next.fromNanos || isSuperseded(work, next));
+            for (ProcessingSpan work : inWork) {
+                if (!mayRedeliver(work, next.fromNanos)) {
+                    anomalies.add(
+                            GuaranteeViolation.AT_ONCE,
+                            ledger.text(next.copy.id) + " came to "
+                                    + ChaosConsumerGroup.values()[next.copy.group].title()
+                                    + " in client " + next.copy.client + " while client " + work.copy.client
+                                    + " worked on " + ledger.text(work.copy.id) + ", for "
+                                    + (next.fromNanos - work.fromNanos) / 1_000_000 + " ms",
+                            next.copy.id,
+                            next.fromNanos / 1_000_000);
+                }
+            }
+            inWork.add(next);
+        }
+    }
+
+    /** Returns whether {@code next} is an allowed redelivery that supersedes {@code work}. */
+    private boolean isSuperseded(ProcessingSpan work, ProcessingSpan next) {
+        boolean gaveWay = work.copy.id == next.copy.id && mayRedeliver(work, next.fromNanos);
+        if (gaveWay && work.copy.equals(next.copy)) {
+            // If one consumer received the message twice, it is unknown which delivery finished first.
+            next.toNanos = Math.min(next.toNanos, work.toNanos);
+        }
+        return gaveWay;
+    }
+
+    private long endNanos(ProcessingSpan work) {
+        return Math.min(work.toNanos, ends.getOrDefault(work.copy.client, Long.MAX_VALUE));
+    }
+
+    /** Returns whether the broker was allowed to treat the delivery as lost and to redeliver the message. */
+    private boolean mayRedeliver(ProcessingSpan work, long nowNanos) {
+        boolean gone = away.getOrDefault(work.copy.client, List.of()).stream()
+                .anyMatch(span -> Math.min(span.toNanos, nowNanos) - span.fromNanos >= AWAY_NANOS
+                        && span.toNanos > work.fromNanos
+                        && span.fromNanos < nowNanos);
+        boolean wasOnItsWay =
+                faults.stream().anyMatch(span -> span.fromNanos <= work.fromNanos && work.fromNanos <= span.toNanos);
+        return gone || (wasOnItsWay && nowNanos - work.fromNanos >= AGAIN_NANOS);
+    }
+}

@@ -1,0 +1,189 @@
+package io.argosy.chaos.history;
+
+import java.util.Locale;
+
+/**
+ * An event that a client performed or observed. The factory methods show which fields each kind uses.
+ *
+ * @param which the ordinal of a {@link ChaosMessageKind} or a {@link ChaosConsumerGroup}
+ * @param place the run-wide queue number, or a negative number if unknown
+ * @param id the message ID
+ * @param offset the queue offset; for {@link Kind#SENT}, the number of the message group or atomic send; for a
+ *     consumer's events, the client number
+ * @param beganNanos when the request started
+ * @param endedNanos when the request completed
+ * @param millis the wall-clock time
+ */
+@SuppressWarnings("EnumOrdinal") // The ordinals are used only within one run.
+public record HistoryEvent(
+        Kind kind, int which, int place, long id, long offset, long beganNanos, long endedNanos, long millis) {
+
+    /** The type of an event. See the factory methods of {@link HistoryEvent}. */
+    public enum Kind {
+        /** Reserves ordinal 0, which is the value of a file slot that has not been written yet. */
+        NOTHING,
+        SENT,
+        STORED,
+        NEVER,
+        UNKNOWN,
+        UNSURE,
+        ENDING,
+        DELIVERED,
+        ACKNOWLEDGING,
+        ACKNOWLEDGED,
+        FAILED,
+        BEGINS,
+        POLLED,
+        COMMITTED,
+        RESUMED,
+        FOUND,
+        LETTER,
+        BROKEN
+    }
+
+    private static HistoryEvent ofMessage(Kind kind, long id, long beganNanos, long endedNanos) {
+        return new HistoryEvent(kind, 0, -1, id, -1, beganNanos, endedNanos, 0);
+    }
+
+    // ---- producers
+
+    /**
+     * Returns the event that a send has started.
+     *
+     * @param tag the number of the message group or of the atomic send
+     * @param dueMillis the delivery time, or 0 if the message is not delayed
+     */
+    public static HistoryEvent sent(long id, ChaosMessageKind sort, long tag, long nowNanos, long dueMillis) {
+        return new HistoryEvent(Kind.SENT, sort.ordinal(), -1, id, tag, nowNanos, 0, dueMillis);
+    }
+
+    /** Returns the event that a send was acknowledged. The message must be in the log. */
+    public static HistoryEvent stored(long id, long nowNanos) {
+        return ofMessage(Kind.STORED, id, 0, nowNanos);
+    }
+
+    /** Like {@link #stored(long, long)}, with the acknowledged queue and offset. */
+    public static HistoryEvent stored(long id, int place, long offset, long nowNanos) {
+        return new HistoryEvent(Kind.STORED, 0, place, id, offset, 0, nowNanos, 0);
+    }
+
+    /** Returns the event that a message was rejected, recalled or rolled back. The message must not be in any queue. */
+    public static HistoryEvent notStored(long id, long nowNanos) {
+        return ofMessage(Kind.NEVER, id, 0, nowNanos);
+    }
+
+    /** Returns the event that a send ended with an unknown outcome. The message may or may not be stored. */
+    public static HistoryEvent unknown(long id, long nowNanos) {
+        return ofMessage(Kind.UNKNOWN, id, 0, nowNanos);
+    }
+
+    /**
+     * Returns the event that the recall of a stored message had an unknown outcome. The message may or may not be
+     * delivered.
+     */
+    public static HistoryEvent unsure(long id, long nowNanos) {
+        return ofMessage(Kind.UNSURE, id, 0, nowNanos);
+    }
+
+    /** Returns the event that a transaction commit has started. The message may be delivered from now on. */
+    public static HistoryEvent committing(long id, long nowNanos) {
+        return ofMessage(Kind.ENDING, id, nowNanos, 0);
+    }
+
+    // ---- consumers
+
+    /** @param askedNanos when the consumer sent its receive request, or 0 if unknown */
+    public static HistoryEvent delivered(
+            ChaosConsumerGroup group, long id, long askedNanos, long nowNanos, long nowMillis) {
+        return new HistoryEvent(Kind.DELIVERED, group.ordinal(), -1, id, -1, askedNanos, nowNanos, nowMillis);
+    }
+
+    /** Returns the event that a consumer is about to acknowledge a message. */
+    public static HistoryEvent acknowledging(ChaosConsumerGroup group, long id, long nowNanos) {
+        return new HistoryEvent(Kind.ACKNOWLEDGING, group.ordinal(), -1, id, -1, nowNanos, 0, 0);
+    }
+
+    /** Returns the event that the broker confirmed a consumer's acknowledgement. */
+    public static HistoryEvent acknowledged(ChaosConsumerGroup group, long id, long beganNanos, long nowNanos) {
+        return new HistoryEvent(Kind.ACKNOWLEDGED, group.ordinal(), -1, id, -1, beganNanos, nowNanos, 0);
+    }
+
+    /** Returns the event that a consumer is about to nack a message, or that an operator has revoked the delivery. */
+    public static HistoryEvent failed(ChaosConsumerGroup group, long id, long nowNanos) {
+        return new HistoryEvent(Kind.FAILED, group.ordinal(), -1, id, -1, nowNanos, 0, 0);
+    }
+
+    /** Returns a copy of this event that is attributed to the given client process. */
+    public HistoryEvent by(long client) {
+        return new HistoryEvent(kind, which, place, id, client, beganNanos, endedNanos, millis);
+    }
+
+    private boolean isOfConsumer() {
+        return switch (kind) {
+            case DELIVERED, ACKNOWLEDGING, ACKNOWLEDGED, FAILED -> true;
+            default -> false;
+        };
+    }
+
+    /** Returns the event that a pull consumer starts reading a queue at an offset. */
+    public static HistoryEvent begins(ChaosConsumerGroup group, long reader, int place, long offset) {
+        return new HistoryEvent(Kind.BEGINS, group.ordinal(), place, reader, offset, 0, 0, 0);
+    }
+
+    /** Returns the event that a pull consumer received an offset. A {@link #delivered} event identifies the message. */
+    public static HistoryEvent polled(ChaosConsumerGroup group, long reader, int place, long offset) {
+        return new HistoryEvent(Kind.POLLED, group.ordinal(), place, reader, offset, 0, 0, 0);
+    }
+
+    /** Returns the event that the broker confirmed an offset commit. */
+    public static HistoryEvent committed(ChaosConsumerGroup group, int place, long offset, long nowNanos) {
+        return new HistoryEvent(Kind.COMMITTED, group.ordinal(), place, -1, offset, 0, nowNanos, 0);
+    }
+
+    /** Returns the event that the broker told a consumer group to resume at an offset. */
+    public static HistoryEvent resumed(ChaosConsumerGroup group, int place, long offset, long askedNanos) {
+        return new HistoryEvent(Kind.RESUMED, group.ordinal(), place, -1, offset, askedNanos, 0, 0);
+    }
+
+    // ---- the log
+
+    /**
+     * Returns the event that the final read found a message at an offset. Each queue must be reported in offset order.
+     */
+    public static HistoryEvent found(int place, long offset, long id) {
+        return new HistoryEvent(Kind.FOUND, 0, place, id, offset, 0, 0, 0);
+    }
+
+    /** Returns the event that a message was found in a consumer group's dead-letter queue. */
+    public static HistoryEvent deadLettered(ChaosConsumerGroup group, long id) {
+        return new HistoryEvent(Kind.LETTER, group.ordinal(), -1, id, -1, 0, 0, 0);
+    }
+
+    /** Returns the event that a received message had a corrupt body. */
+    public static HistoryEvent corrupt(int place, long offset) {
+        return new HistoryEvent(Kind.BROKEN, 0, place, -1, offset, 0, 0, 0);
+    }
+
+    /** Formats this event for the report, with times relative to the start of the run. */
+    String text(long baseNanos) {
+        StringBuilder text = new StringBuilder(kind.name().toLowerCase(Locale.ROOT));
+        if (kind == Kind.SENT) {
+            text.append(' ').append(ChaosMessageKind.values()[which].name().toLowerCase(Locale.ROOT));
+        } else if (isOfConsumer()) {
+            text.append(" by ").append(ChaosConsumerGroup.values()[which].title());
+            if (offset >= 0) {
+                text.append(" in client ").append(offset);
+            }
+        }
+        if (place >= 0) {
+            text.append(" at ").append(place).append('@').append(offset);
+        }
+        if (beganNanos != 0) {
+            text.append(String.format(Locale.ROOT, ", began %.3f s", (beganNanos - baseNanos) / 1e9));
+        }
+        if (endedNanos != 0) {
+            text.append(String.format(Locale.ROOT, ", ended %.3f s", (endedNanos - baseNanos) / 1e9));
+        }
+        return text.toString();
+    }
+}

@@ -1,0 +1,93 @@
+package io.argosy.chaos.history;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+import java.nio.ByteOrder;
+import java.nio.MappedByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.channels.FileChannel.MapMode;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.Locale;
+
+/**
+ * Appends history events to a memory-mapped file that another process reads concurrently. An added event survives even
+ * if this process is killed immediately afterwards. Thread-safe.
+ */
+@SuppressWarnings("EnumOrdinal") // The ordinals are used only within one run.
+public final class HistoryEventWriter implements Closeable {
+
+    /**
+     * The size of an event: one 8-byte word for {@code kind}, {@code which} and {@code place}, and one for each other
+     * field.
+     */
+    static final int FACT_BYTES = 48;
+
+    /** The size of the chunks in which the file is extended and mapped. */
+    static final int PART_BYTES = FACT_BYTES << 16;
+
+    static final VarHandle WORDS = MethodHandles.byteBufferViewVarHandle(long[].class, ByteOrder.nativeOrder());
+
+    private final FileChannel file;
+    private MappedByteBuffer part;
+    private long partBegin;
+    private int position;
+
+    /** Creates the file, which must not exist. */
+    public HistoryEventWriter(Path path) {
+        try {
+            file = FileChannel.open(
+                    path, StandardOpenOption.CREATE_NEW, StandardOpenOption.READ, StandardOpenOption.WRITE);
+            part = file.map(MapMode.READ_WRITE, 0, PART_BYTES);
+        } catch (IOException e) {
+            throw new UncheckedIOException("no file for the history", e);
+        }
+    }
+
+    public synchronized void add(HistoryEvent fact) {
+        if (position == PART_BYTES) {
+            nextPart();
+        }
+        part.order(ByteOrder.nativeOrder());
+        part.putLong(position + 8, fact.id());
+        part.putLong(position + 16, fact.offset());
+        part.putLong(position + 24, fact.beganNanos());
+        part.putLong(position + 32, fact.endedNanos());
+        part.putLong(position + 40, fact.millis());
+        // Write the header word last, with release semantics: the reader takes it as the sign that the event is
+        // complete.
+        long head = (long) fact.kind().ordinal() << 56 | (long) fact.which() << 48 | (fact.place() & 0xffff_ffffL);
+        WORDS.setRelease(part, position, head);
+        position += FACT_BYTES;
+    }
+
+    /** Returns the file's record sizes and event ordinals as JSON object members, for writers in other languages. */
+    public static String jsonMembers() {
+        return String.format(
+                Locale.ROOT,
+                "\"factBytes\": %d, \"partBytes\": %d, \"delivered\": %d, \"acknowledging\": %d, \"failed\": %d",
+                FACT_BYTES,
+                PART_BYTES,
+                HistoryEvent.Kind.DELIVERED.ordinal(),
+                HistoryEvent.Kind.ACKNOWLEDGING.ordinal(),
+                HistoryEvent.Kind.FAILED.ordinal());
+    }
+
+    private void nextPart() {
+        partBegin += PART_BYTES;
+        try {
+            part = file.map(MapMode.READ_WRITE, partBegin, PART_BYTES);
+        } catch (IOException e) {
+            throw new UncheckedIOException("the history cannot grow", e);
+        }
+        position = 0;
+    }
+
+    @Override
+    public void close() throws IOException {
+        file.close();
+    }
+}

@@ -1,0 +1,159 @@
+package io.argosy.chaos.history;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeSet;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A compact table of everything recorded about each message. It uses 32 bytes per message plus 21 per consumer group,
+ * in blocks so that it grows without copying. Times are 32-bit milliseconds that start at {@link #BEGIN_MILLIS}; 0
+ * means unset.
+ */
+@SuppressWarnings("EnumOrdinal") // The ordinals are used only within one run.
+final class MessageHistoryTable {
+
+    static final int BLOCK = 4096;
+
+    /**
+     * The time value of the start of the run. It is positive because other processes can report slightly earlier times.
+     */
+    static final int BEGIN_MILLIS = 1_000_000;
+
+    private static final RecordedSendOutcome[] FATES = RecordedSendOutcome.values();
+    private static final ChaosMessageKind[] SORTS = ChaosMessageKind.values();
+
+    /** The upper bound of a producer's sequence numbers. An ID with a larger number was never sent. */
+    private static final int NUMBER_MAX = 1 << 28;
+
+    private static final int PRODUCERS_MAX = 1 << 16;
+
+    /** The data of a range of consecutive messages from one producer. */
+    static final class Block {
+        /** The {@link ChaosMessageKind} ordinal plus 1, or 0 if the message was never sent. */
+        final byte[] sorts = new byte[BLOCK];
+
+        final byte[] fates = new byte[BLOCK];
+        final byte[] copies = new byte[BLOCK];
+        final byte[] deadLetters = new byte[BLOCK];
+        final int[] places = new int[BLOCK];
+        final int[] offsets = new int[BLOCK];
+        final int[] began = new int[BLOCK];
+        final int[] ended = new int[BLOCK];
+        /** The earliest allowed delivery: the wall-clock delivery time, or the start of the transaction commit. */
+        final int[] due = new int[BLOCK];
+
+        final int[] tags = new int[BLOCK];
+        private final @Nullable GroupDeliveries[] seen =
+                new @Nullable GroupDeliveries[ChaosConsumerGroup.values().length];
+
+        boolean isSent(int index) {
+            return sorts[index] != 0;
+        }
+
+        /** Returns the kind of a message, which must have been sent. */
+        ChaosMessageKind sort(int index) {
+            return SORTS[sorts[index] - 1];
+        }
+
+        RecordedSendOutcome fate(int index) {
+            return FATES[fates[index]];
+        }
+
+        /**
+         * Returns whether the message must be delivered: its send was acknowledged, or it was found in the log and not
+         * canceled.
+         */
+        boolean mustBeDelivered(int index) {
+            RecordedSendOutcome fate = fate(index);
+            return fate == RecordedSendOutcome.STORED || (copies[index] > 0 && fate != RecordedSendOutcome.NEVER);
+        }
+
+        GroupDeliveries seenBy(int group) {
+            GroupDeliveries known = seen[group];
+            if (known == null) {
+                known = new GroupDeliveries();
+                seen[group] = known;
+            }
+            return known;
+        }
+
+        /** Returns how many times the message was delivered to the consumer group. */
+        int times(ChaosConsumerGroup group, int index) {
+            GroupDeliveries known = seen[group.ordinal()];
+            return known == null ? 0 : known.times[index];
+        }
+    }
+
+    /** The deliveries of a block's messages to one consumer group. */
+    static final class GroupDeliveries {
+        final byte[] times = new byte[BLOCK];
+        /** The monotonic time of the first delivery. */
+        final int[] got = new int[BLOCK];
+        /** The wall-clock time of the first delivery. */
+        final int[] gotDay = new int[BLOCK];
+        /** The start time of the latest receive request that returned the message. */
+        final int[] asked = new int[BLOCK];
+
+        final int[] acknowledging = new int[BLOCK];
+        final int[] acknowledged = new int[BLOCK];
+    }
+
+    private final Map<Integer, List<Block>> producers = new HashMap<>();
+
+    static boolean isValidId(long id) {
+        return id >= 0 && id >>> 32 < PRODUCERS_MAX && (int) id >= 0 && (int) id < NUMBER_MAX;
+    }
+
+    static int index(long id) {
+        return (int) id % BLOCK;
+    }
+
+    Block block(long id) {
+        List<Block> blocks = producers.computeIfAbsent((int) (id >>> 32), first -> new ArrayList<>());
+        int number = (int) id / BLOCK;
+        while (blocks.size() <= number) {
+            blocks.add(new Block());
+        }
+        return blocks.get(number);
+    }
+
+    /** Returns when a message's send started, in milliseconds since the start of the run, or 0 if not yet known. */
+    long beganMillis(long id) {
+        int began = block(id).began[index(id)];
+        return began == 0 ? 0 : began - BEGIN_MILLIS;
+    }
+
+    /** Returns whether the message was sent with a message group. */
+    boolean isFifo(long id) {
+        Block block = block(id);
+        return block.isSent(index(id)) && block.sort(index(id)).isFifo();
+    }
+
+    /** Returns a run-wide unique key for the message group of a FIFO message. */
+    long messageGroup(long id) {
+        return id >>> 32 << 32 | block(id).tags[index(id)];
+    }
+
+    /** Passes each block and the ID of its first message to {@code target}, ordered by producer. */
+    void forEach(BiConsumer<Long, Block> target) {
+        for (int producer : new TreeSet<>(producers.keySet())) {
+            List<Block> blocks = producers.getOrDefault(producer, List.of());
+            for (int i = 0; i < blocks.size(); i++) {
+                target.accept((long) producer << 32 | (long) i * BLOCK, blocks.get(i));
+            }
+        }
+    }
+
+    /** Describes a message for the report. */
+    String text(long id) {
+        Block block = block(id);
+        int i = index(id);
+        String place =
+                block.places[i] == 0 ? "" : ", acknowledged at " + (block.places[i] - 1) + "@" + block.offsets[i];
+        return "message " + (int) id + " of producer " + (id >>> 32) + place;
+    }
+}

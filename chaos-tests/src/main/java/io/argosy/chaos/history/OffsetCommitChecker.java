@@ -1,0 +1,56 @@
+package io.argosy.chaos.history;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.LongUnaryOperator;
+
+/** Checks that a consumer group never resumes a queue before an offset that it has already committed. */
+@SuppressWarnings("EnumOrdinal") // The ordinals are used only within one run.
+final class OffsetCommitChecker {
+
+    private record GroupQueue(int group, int place) {}
+
+    private record TimedOffset(long atNanos, long offset) {}
+
+    private static final class OffsetHistory {
+        private final List<TimedOffset> commits = new ArrayList<>();
+        private final List<TimedOffset> resumes = new ArrayList<>();
+    }
+
+    private final Map<GroupQueue, OffsetHistory> progress = new HashMap<>();
+
+    private OffsetHistory of(HistoryEvent fact) {
+        return progress.computeIfAbsent(new GroupQueue(fact.which(), fact.place()), first -> new OffsetHistory());
+    }
+
+    void committed(HistoryEvent fact) {
+        of(fact).commits.add(new TimedOffset(fact.endedNanos(), fact.offset()));
+    }
+
+    void resumed(HistoryEvent fact) {
+        of(fact).resumes.add(new TimedOffset(fact.beganNanos(), fact.offset()));
+    }
+
+    /** @param millis converts a {@code nanoTime} value to milliseconds since the start of the run */
+    void check(AnomalyCollector anomalies, LongUnaryOperator millis) {
+        progress.forEach((line, known) -> {
+            for (TimedOffset resume : known.resumes) {
+                long committed = known.commits.stream()
+                        .filter(commit -> commit.atNanos - resume.atNanos < 0)
+                        .mapToLong(TimedOffset::offset)
+                        .max()
+                        .orElse(0);
+                if (resume.offset < committed) {
+                    anomalies.add(
+                            GuaranteeViolation.BACKWARDS,
+                            ChaosConsumerGroup.values()[line.group].title() + " went on at " + line.place + "@"
+                                    + resume.offset + " and had committed " + committed,
+                            -1,
+                            millis.applyAsLong(resume.atNanos));
+                }
+            }
+        });
+    }
+}

@@ -1,0 +1,146 @@
+package io.argosy.chaos.link;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.IntUnaryOperator;
+import java.util.stream.Stream;
+
+/**
+ * Owns a {@link FaultProxy} for each directed link of a cluster: from each replica to each other replica, and from the
+ * clients to each replica. When a replica is added, the existing replicas share one proxy to it.
+ */
+public final class ClusterLinkProxies implements AutoCloseable {
+
+    /** The source ID that stands for all replicas that started before the target replica was added. */
+    private static final int EARLIER = 0;
+
+    private record DirectedLink(int from, int to) {}
+
+    private final Path list;
+    private final IntUnaryOperator clientPort;
+    private final Map<DirectedLink, FaultProxy> peers =
+            new TreeMap<>(Comparator.comparingInt(DirectedLink::from).thenComparingInt(DirectedLink::to));
+    private final Map<Integer, FaultProxy> clients = new TreeMap<>();
+
+    /**
+     * @param list the file from which {@code cluster.sh} reads the proxy ports
+     * @param clientPort maps a replica ID, starting at 1, to its client port; the peer port is one higher
+     */
+    public ClusterLinkProxies(int replicas, Path list, IntUnaryOperator clientPort) {
+        this.list = list;
+        this.clientPort = clientPort;
+        for (int to = 1; to <= replicas; to++) {
+            clients.put(to, new FaultProxy(clientPort.applyAsInt(to)));
+            for (int from = 1; from <= replicas; from++) {
+                if (from != to) {
+                    peers.put(new DirectedLink(from, to), new FaultProxy(clientPort.applyAsInt(to) + 1));
+                }
+            }
+        }
+        save();
+    }
+
+    /** Creates the proxies for a new replica. Call this before starting the replica. */
+    public void add(int replica) {
+        for (int other : clients.keySet()) {
+            peers.put(new DirectedLink(replica, other), new FaultProxy(clientPort.applyAsInt(other) + 1));
+        }
+        clients.put(replica, new FaultProxy(clientPort.applyAsInt(replica)));
+        peers.put(new DirectedLink(EARLIER, replica), new FaultProxy(clientPort.applyAsInt(replica) + 1));
+        save();
+    }
+
+    /** Closes the proxies of a replica that was removed permanently. */
+    public void remove(int replica) {
+        peers.entrySet().removeIf(link -> {
+            boolean ends = link.getKey().from == replica || link.getKey().to == replica;
+            if (ends) {
+                link.getValue().close();
+            }
+            return ends;
+        });
+        Optional.ofNullable(clients.remove(replica)).ifPresent(FaultProxy::close);
+        save();
+    }
+
+    private void save() {
+        List<String> lines = new ArrayList<>();
+        clients.forEach((replica, link) -> lines.add("client " + replica + " " + link.port()));
+        peers.forEach((pair, link) -> lines.add("peer " + pair.from + " " + pair.to + " " + link.port()));
+        try {
+            Files.createDirectories(list.toAbsolutePath().getParent());
+            Files.write(list, lines);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private FaultProxy link(int from, int to) {
+        return Optional.ofNullable(peers.get(new DirectedLink(from, to)))
+                .or(() -> Optional.ofNullable(peers.get(new DirectedLink(EARLIER, to))))
+                .orElseThrow(() -> new IllegalArgumentException("no link from " + from + " to " + to));
+    }
+
+    /**
+     * Returns the directions that carry traffic from one replica to another, whichever of them opened the connection.
+     */
+    public List<FaultProxy.Direction> between(int from, int to) {
+        return List.of(link(from, to).there(), link(to, from).back());
+    }
+
+    /** Returns the directions that carry traffic from the other replicas to this replica. */
+    public List<FaultProxy.Direction> toReplica(int replica) {
+        return others(replica)
+                .flatMap(other -> between(other, replica).stream())
+                .toList();
+    }
+
+    /** Returns the directions that carry traffic from this replica to the other replicas. */
+    public List<FaultProxy.Direction> fromReplica(int replica) {
+        return others(replica)
+                .flatMap(other -> between(replica, other).stream())
+                .toList();
+    }
+
+    private Stream<Integer> others(int replica) {
+        return clients.keySet().stream().filter(other -> other != replica);
+    }
+
+    /** Returns both directions of all links between clients and replicas. */
+    public List<FaultProxy.Direction> ofClients() {
+        return clients.values().stream()
+                .flatMap(link -> Stream.of(link.there(), link.back()))
+                .toList();
+    }
+
+    /**
+     * Sets whether client connections to a replica are rejected. Returns the number rejected since the previous call.
+     */
+    public long refuseClients(int replica, boolean on) {
+        return Optional.ofNullable(clients.get(replica)).orElseThrow().refuse(on);
+    }
+
+    /** Resets all client connections and returns their number. */
+    public int resetClients() {
+        return clients.values().stream().mapToInt(FaultProxy::reset).sum();
+    }
+
+    /** Resets all connections between replicas and returns their number. */
+    public int resetPeers() {
+        return peers.values().stream().mapToInt(FaultProxy::reset).sum();
+    }
+
+    @Override
+    public void close() {
+        peers.values().forEach(FaultProxy::close);
+        clients.values().forEach(FaultProxy::close);
+    }
+}

@@ -1,0 +1,286 @@
+package io.argosy.chaos.load;
+
+import io.argosy.chaos.PollingWaiter;
+import io.argosy.chaos.history.ChaosConsumerGroup;
+import io.argosy.chaos.history.ChaosTopic;
+import io.argosy.chaos.history.HistoryEvent;
+import io.argosy.client.ArgosyClient;
+import io.argosy.client.ArgosyException;
+import io.argosy.client.ConsumeResult;
+import io.argosy.client.Message;
+import io.argosy.client.Producer;
+import io.argosy.client.PullConsumer;
+import io.argosy.client.PushConsumer;
+import io.argosy.client.QueueRef;
+import io.argosy.client.QueuesChanged;
+import io.argosy.client.ReceivedMessage;
+import io.argosy.client.SimpleConsumer;
+import io.argosy.client.Together;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+
+/** Runs the chaos consumers that use the Argosy Java client, one per consumer group. */
+final class ArgosyChaosConsumers implements AutoCloseable {
+
+    private static final Duration INVISIBLE = Duration.ofSeconds(15);
+    private static final long RETRY_MILLIS = 50;
+    private static final Duration POLL = Duration.ofSeconds(1);
+    private static final long COMMIT_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long SEEK_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    private final ArgosyClient client;
+    private final DeliveryEventRecorder receiving;
+    private final long reader;
+    private final ExecutorService threads = Executors.newCachedThreadPool();
+    private final List<PushConsumer> pushing = new ArrayList<>();
+    private volatile boolean closed;
+
+    /**
+     * @param process the process number, unique within the run
+     * @param groups the consumer groups to join; groups meant for other clients are ignored
+     */
+    ArgosyChaosConsumers(
+            ArgosyClient client,
+            DeliveryEventRecorder receiving,
+            int process,
+            long seed,
+            Set<ChaosConsumerGroup> groups) {
+        this.client = client;
+        this.receiving = receiving;
+        this.reader = process;
+        for (ChaosConsumerGroup group : groups) {
+            Random random = new Random(seed ^ group.title().hashCode());
+            switch (group) {
+                case SIMPLE -> start(() -> receive(random));
+                case PUSHED -> push(group, 20, random);
+                case ORDERED -> push(group, 50, random);
+                case REFUSING -> push(group, 1, random);
+                case SHARED -> start(this::share);
+                case SEEKING -> start(() -> seek(random));
+                case PROCESSING -> start(() -> process(random));
+                case OFFICIAL, OFFICIAL_ORDERED, OFFICIAL_SIMPLE, NODE_ORDERED, NODE_SIMPLE, STUCK -> {}
+            }
+        }
+    }
+
+    private void start(Runnable task) {
+        threads.execute(() -> {
+            try {
+                task.run();
+            } catch (RuntimeException | Error e) {
+                LoadMain.fail(e);
+            }
+        });
+    }
+
+    /** Starts a push consumer that fails one in {@code failsOf} delivery attempts. */
+    private void push(ChaosConsumerGroup group, int failsOf, Random random) {
+        pushing.add(client.pushConsumer(group.title())
+                .subscribe(group.topic().title())
+                .concurrency(group == ChaosConsumerGroup.ORDERED ? 16 : 4)
+                .listener(message -> {
+                    OptionalLong id = receiving.got(group, message.body(), 0);
+                    synchronized (random) {
+                        if (random.nextInt(failsOf) == 0) {
+                            id.ifPresent(known -> receiving.failed(group, known));
+                            return ConsumeResult.FAILURE;
+                        }
+                    }
+                    id.ifPresent(known -> receiving.done(group, known));
+                    return ConsumeResult.SUCCESS;
+                })
+                .build());
+    }
+
+    /** Runs the step until this object is closed. Backs off briefly after an error, such as a failover. */
+    private void repeat(Runnable step) {
+        while (!closed) {
+            try {
+                step.run();
+            } catch (ArgosyException e) {
+                PollingWaiter.pause(RETRY_MILLIS);
+            }
+        }
+    }
+
+    static SimpleConsumer simpleConsumer(ArgosyClient client, ChaosConsumerGroup group) {
+        return client.simpleConsumer(group.title())
+                .subscribe(group.topic().title())
+                .awaitDuration(Duration.ofSeconds(2))
+                .build();
+    }
+
+    private void receive(Random random) {
+        try (SimpleConsumer consumer = simpleConsumer(client, ChaosConsumerGroup.SIMPLE)) {
+            repeat(() -> take(consumer, random));
+        }
+    }
+
+    /** Receives one batch and leaves one in twenty messages unacknowledged. */
+    private void take(SimpleConsumer consumer, Random random) {
+        long askedNanos = System.nanoTime();
+        List<ReceivedMessage> done = new ArrayList<>();
+        List<Long> ids = new ArrayList<>();
+        for (ReceivedMessage message : consumer.receive(32, INVISIBLE)) {
+            OptionalLong id = receiving.got(ChaosConsumerGroup.SIMPLE, message.body(), askedNanos);
+            if (id.isPresent() && random.nextInt(20) > 0) {
+                done.add(message);
+                ids.add(id.getAsLong());
+            }
+        }
+        if (!done.isEmpty()) {
+            long beganNanos = System.nanoTime();
+            consumer.ack(done);
+            long nowNanos = System.nanoTime();
+            ids.forEach(id ->
+                    receiving.add(HistoryEvent.acknowledged(ChaosConsumerGroup.SIMPLE, id, beganNanos, nowNanos)));
+        }
+    }
+
+    private void process(Random random) {
+        try (Producer producer = client.producer().build();
+                SimpleConsumer consumer = simpleConsumer(client, ChaosConsumerGroup.PROCESSING)) {
+            repeat(() -> consumer.receive(8, INVISIBLE).forEach(message -> process(producer, message, random)));
+        }
+    }
+
+    /**
+     * Acknowledges a message and sends its result atomically. Occasionally waits first until the invisible duration
+     * expires, so that another consumer also receives the message.
+     */
+    private static void process(Producer producer, ReceivedMessage message, Random random) {
+        if (random.nextInt(500) == 0) {
+            LockSupport.parkNanos(INVISIBLE.toNanos());
+        }
+        Together step = producer.together()
+                .acknowledge(ChaosConsumerGroup.PROCESSING.title(), message)
+                .add(Message.of(ChaosConsumerGroup.RESULTS, message.body()));
+        try {
+            var unused = step.send();
+        } catch (ArgosyException.UnknownOutcome e) {
+            // The first attempt may have succeeded. Retrying is safe.
+            var unused = step.send();
+        }
+    }
+
+    private static int place(QueueRef queue) {
+        return ChaosTopic.MAIN.place(queue.queueId());
+    }
+
+    private void got(ChaosConsumerGroup group, List<ReceivedMessage> messages) {
+        for (ReceivedMessage message : messages) {
+            receiving.add(HistoryEvent.polled(group, reader, place(message.queue()), message.queueOffset()));
+            receiving.got(group, message.body(), 0);
+        }
+    }
+
+    private final class AssignmentRecorder implements QueuesChanged {
+        private final PullConsumer[] consumer = new PullConsumer[1];
+        private long askedNanos;
+
+        @Override
+        public void assigned(Set<QueueRef> queues) {
+            for (QueueRef queue : queues) {
+                long offset = consumer[0].position(queue);
+                receiving.add(HistoryEvent.resumed(ChaosConsumerGroup.SHARED, place(queue), offset, askedNanos));
+                receiving.add(HistoryEvent.begins(ChaosConsumerGroup.SHARED, reader, place(queue), offset));
+            }
+        }
+    }
+
+    private void share() {
+        AssignmentRecorder resuming = new AssignmentRecorder();
+        try (PullConsumer consumer = client.pullConsumer(ChaosConsumerGroup.SHARED.title())
+                .queuesChanged(resuming)
+                .build()) {
+            resuming.consumer[0] = consumer;
+            boolean subscribed = false;
+            long polledNanos = System.nanoTime();
+            long committedNanos = System.nanoTime();
+            while (!closed) {
+                try {
+                    if (!subscribed) {
+                        consumer.subscribe(ChaosTopic.MAIN.title());
+                        subscribed = true;
+                    }
+                    // The offsets that this poll resumes from may have been requested during the previous poll.
+                    resuming.askedNanos = polledNanos;
+                    polledNanos = System.nanoTime();
+                    got(ChaosConsumerGroup.SHARED, consumer.poll(POLL));
+                    if (System.nanoTime() - committedNanos > COMMIT_NANOS) {
+                        committedNanos = System.nanoTime();
+                        commit(consumer);
+                    }
+                } catch (ArgosyException | IllegalStateException e) {
+                    // The queue may have been reassigned to another consumer.
+                    PollingWaiter.pause(RETRY_MILLIS);
+                }
+            }
+        }
+    }
+
+    private void commit(PullConsumer consumer) {
+        for (QueueRef queue : consumer.assigned()) {
+            long offset = consumer.position(queue);
+            consumer.commit(queue, offset);
+            receiving.add(HistoryEvent.committed(ChaosConsumerGroup.SHARED, place(queue), offset, System.nanoTime()));
+        }
+    }
+
+    /** Reads all queues, and periodically seeks to a random recent offset in one of them. */
+    private void seek(Random random) {
+        try (PullConsumer consumer =
+                client.pullConsumer(ChaosConsumerGroup.SEEKING.title()).build()) {
+            long soughtNanos = System.nanoTime();
+            while (!closed) {
+                try {
+                    if (consumer.assigned().isEmpty()) {
+                        for (QueueRef queue : client.queues(ChaosTopic.MAIN.title())) {
+                            go(consumer, queue, consumer.endOffset(queue), true);
+                        }
+                    }
+                    if (System.nanoTime() - soughtNanos > SEEK_NANOS) {
+                        soughtNanos = System.nanoTime();
+                        QueueRef queue = List.copyOf(consumer.assigned())
+                                .get(random.nextInt(consumer.assigned().size()));
+                        long begin = consumer.beginningOffset(queue);
+                        long end = consumer.endOffset(queue);
+                        go(consumer, queue, Math.max(begin, end - random.nextInt(1_000)), false);
+                    }
+                    got(ChaosConsumerGroup.SEEKING, consumer.poll(POLL));
+                } catch (ArgosyException e) {
+                    PollingWaiter.pause(RETRY_MILLIS);
+                }
+            }
+        }
+    }
+
+    private void go(PullConsumer consumer, QueueRef queue, long offset, boolean first) {
+        if (first) {
+            consumer.assign(queue, offset);
+        } else {
+            consumer.seek(queue, offset);
+        }
+        receiving.add(HistoryEvent.begins(ChaosConsumerGroup.SEEKING, reader, place(queue), offset));
+    }
+
+    @Override
+    public void close() {
+        closed = true;
+        pushing.forEach(PushConsumer::close);
+        threads.shutdown();
+        try {
+            threads.awaitTermination(30, TimeUnit.SECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

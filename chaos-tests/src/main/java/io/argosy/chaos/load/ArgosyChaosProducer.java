@@ -1,0 +1,119 @@
+package io.argosy.chaos.load;
+
+import io.argosy.chaos.history.ChaosMessageKind;
+import io.argosy.chaos.history.ChaosTopic;
+import io.argosy.chaos.history.TestMessageBody;
+import io.argosy.client.ArgosyClient;
+import io.argosy.client.ArgosyException;
+import io.argosy.client.Message;
+import io.argosy.client.Producer;
+import io.argosy.client.SendReceipt;
+import io.argosy.client.Together;
+import io.argosy.client.TransactionDecision;
+import java.time.Instant;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.LongConsumer;
+
+/** Sends chaos messages with the Argosy Java client. */
+final class ArgosyChaosProducer implements ChaosProducer {
+
+    private final Producer producer;
+
+    /** @param committing called with the message ID before a transaction is committed in response to a status check */
+    ArgosyChaosProducer(ArgosyClient client, LongConsumer committing) {
+        producer = client.producer()
+                .transactionChecker(
+                        message -> {
+                            long id = TestMessageBody.id(message.body()).orElseThrow();
+                            if (!TestMessageBody.commits(id)) {
+                                return TransactionDecision.ROLLBACK;
+                            }
+                            committing.accept(id);
+                            return TransactionDecision.COMMIT;
+                        },
+                        ChaosTopic.MAIN.title())
+                .build();
+    }
+
+    @Override
+    public Set<ChaosMessageKind> sorts() {
+        return EnumSet.of(
+                ChaosMessageKind.ORDERED,
+                ChaosMessageKind.SEQUENCE,
+                ChaosMessageKind.LATER,
+                ChaosMessageKind.HALF,
+                ChaosMessageKind.TOGETHER,
+                ChaosMessageKind.FAILING);
+    }
+
+    private CompletableFuture<StoredLocation> send(ChaosTopic topic, Message message) {
+        return producer.sendAsync(message).thenApply(receipt -> place(topic, receipt));
+    }
+
+    private static StoredLocation place(ChaosTopic topic, SendReceipt receipt) {
+        return receipt.queueOffset() < 0 || receipt.queue().queueId() < 0
+                ? StoredLocation.UNKNOWN
+                : new StoredLocation(topic.place(receipt.queue().queueId()), receipt.queueOffset());
+    }
+
+    @Override
+    public CompletableFuture<StoredLocation> toQueue(int queue, byte[] body) {
+        return send(
+                ChaosTopic.MAIN,
+                Message.builder(ChaosTopic.MAIN.title(), body).queueIndex(queue).build());
+    }
+
+    @Override
+    public CompletableFuture<StoredLocation> toGroup(String messageGroup, byte[] body) {
+        return send(
+                ChaosTopic.SEQUENCES,
+                Message.builder(ChaosTopic.SEQUENCES.title(), body)
+                        .messageGroup(messageGroup)
+                        .build());
+    }
+
+    @Override
+    public CompletableFuture<StoredLocation> toFail(byte[] body) {
+        return send(ChaosTopic.FAILING, Message.of(ChaosTopic.FAILING.title(), body));
+    }
+
+    @Override
+    public CompletableFuture<DelayedMessage> later(Instant due, byte[] body) {
+        String topic = ChaosTopic.MAIN.title();
+        return producer.sendAsync(Message.builder(topic, body).deliverAt(due).build())
+                .thenApply(receipt -> () -> receipt.recallHandle()
+                        .map(handle -> producer.recallAsync(topic, handle))
+                        .orElseGet(() -> CompletableFuture.completedFuture(false)));
+    }
+
+    @Override
+    public CompletableFuture<OpenTransaction> half(byte[] body) {
+        return producer.sendInTransactionAsync(Message.of(ChaosTopic.MAIN.title(), body))
+                .thenApply(transaction -> commit -> commit ? transaction.commitAsync() : transaction.rollbackAsync());
+    }
+
+    @Override
+    public CompletableFuture<List<StoredLocation>> together(List<byte[]> bodies) {
+        Together all = producer.together();
+        bodies.forEach(body -> all.add(Message.of(ChaosTopic.MAIN.title(), body)));
+        return all.sendAsync()
+                .thenApply(receipts -> receipts.stream()
+                        .map(receipt -> place(ChaosTopic.MAIN, receipt))
+                        .toList());
+    }
+
+    @Override
+    public boolean isNotStored(Throwable failure) {
+        Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+        return !(cause instanceof ArgosyException.UnknownOutcome || cause instanceof ArgosyException.Closed);
+    }
+
+    @Override
+    public void close() {
+        producer.close();
+    }
+}

@@ -1,0 +1,274 @@
+package io.argosy.chaos.load;
+
+import io.argosy.chaos.history.ChaosMessageKind;
+import io.argosy.chaos.history.ChaosTopic;
+import io.argosy.chaos.history.HistoryEvent;
+import io.argosy.chaos.history.HistoryEventWriter;
+import io.argosy.chaos.history.TestMessageBody;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Phaser;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
+
+/** Sends a mix of message kinds at a fixed rate and records the outcome of each send. */
+final class ChaosMessageGenerator implements AutoCloseable {
+
+    /** The number of message groups in use at a time. It is small so that each group has messages queued. */
+    private static final int GROUPS = 40;
+
+    /**
+     * The approximate number of messages per message group before the sender moves on, if more groups are configured.
+     */
+    private static final int MESSAGES_OF_GROUP = 6;
+
+    private static final int DELAY_MILLIS_MAX = 5_000;
+    private static final int TOGETHER_MAX = 4;
+    private static final long SETTLE_SECONDS = 120;
+
+    private final ChaosProducer sending;
+    private final int producer;
+    private final HistoryEventWriter facts;
+    private final Random random;
+    private final List<ChaosMessageKind> mix;
+    private final ScheduledExecutorService pace = Executors.newSingleThreadScheduledExecutor();
+    /**
+     * The message groups with a send in flight. They get no further message until it completes, so the order is known.
+     */
+    private final Set<Integer> busy = ConcurrentHashMap.newKeySet();
+    /** Counts the sends in flight, plus one party for this object. */
+    private final Phaser open = new Phaser(1);
+
+    private final int messageGroups;
+
+    private int next;
+    private int sequences;
+    private volatile boolean silent;
+
+    /**
+     * @param producer the producer number, unique within the run
+     * @param wanted the message kinds to send, as far as the client supports them
+     * @param rate the number of messages per second
+     * @param messageGroups the total number of message groups
+     */
+    ChaosMessageGenerator(
+            ChaosProducer sending,
+            int producer,
+            HistoryEventWriter facts,
+            Random random,
+            Set<ChaosMessageKind> wanted,
+            int rate,
+            int messageGroups) {
+        this.sending = sending;
+        this.producer = producer;
+        this.facts = facts;
+        this.random = random;
+        this.mix = mix(sending.sorts(), wanted);
+        this.messageGroups = messageGroups;
+        var unused =
+                pace.scheduleAtFixedRate(this::sendOrEnd, 0, TimeUnit.SECONDS.toNanos(1) / rate, TimeUnit.NANOSECONDS);
+    }
+
+    /**
+     * Returns a list in which each message kind appears according to its percentage. Plain messages make up the
+     * remainder.
+     */
+    private static List<ChaosMessageKind> mix(Set<ChaosMessageKind> possible, Set<ChaosMessageKind> wanted) {
+        if (wanted.size() == 1) {
+            return List.copyOf(wanted);
+        }
+        List<ChaosMessageKind> mix = new ArrayList<>();
+        for (ChaosMessageKind sort : possible) {
+            int share = switch (sort) {
+                case SEQUENCE -> 20;
+                case LATER, HALF -> 8;
+                case TOGETHER -> 5;
+                case FAILING -> 1;
+                case ORDERED, PLAIN, PASSING, STUCK, WAITING -> 0;
+            };
+            for (int i = 0; i < share && wanted.contains(sort); i++) {
+                mix.add(sort);
+            }
+        }
+        ChaosMessageKind plain =
+                possible.contains(ChaosMessageKind.ORDERED) ? ChaosMessageKind.ORDERED : ChaosMessageKind.PLAIN;
+        while (mix.size() < 100) {
+            mix.add(plain);
+        }
+        return mix;
+    }
+
+    private void sendOrEnd() {
+        try {
+            if (!silent) {
+                send();
+            }
+        } catch (RuntimeException e) {
+            LoadMain.fail(e);
+        }
+    }
+
+    private void send() {
+        ChaosMessageKind sort = mix.get(random.nextInt(mix.size()));
+        int size = 20 + random.nextInt(random.nextInt(50) == 0 ? 100_000 : 1_000);
+        switch (sort) {
+            case ORDERED, PLAIN -> {
+                long id = begin(sort, 0, 0);
+                placed(
+                        id,
+                        sending.toQueue(producer % ChaosTopic.MAIN.queues(), TestMessageBody.of(id, size)),
+                        () -> {});
+            }
+            case SEQUENCE -> {
+                int group = (sequences++ / MESSAGES_OF_GROUP + random.nextInt(GROUPS)) % messageGroups;
+                if (busy.add(group)) {
+                    long id = begin(sort, group, 0);
+                    placed(
+                            id,
+                            sending.toGroup(producer + "-" + group, TestMessageBody.of(id, size)),
+                            () -> busy.remove(group));
+                }
+            }
+            case FAILING -> {
+                long id = begin(sort, 0, 0);
+                placed(id, sending.toFail(TestMessageBody.of(id, size)), () -> {});
+            }
+            case LATER -> later(size);
+            case HALF -> half(size);
+            case TOGETHER -> together(size);
+            case PASSING, STUCK, WAITING -> throw new IllegalStateException("not sent here");
+        }
+    }
+
+    private long begin(ChaosMessageKind sort, long tag, long dueMillis) {
+        open.register();
+        long id = (long) producer << 32 | next++;
+        facts.add(HistoryEvent.sent(id, sort, tag, System.nanoTime(), dueMillis));
+        return id;
+    }
+
+    private void placed(long id, CompletableFuture<ChaosProducer.StoredLocation> send, Runnable done) {
+        ended(id, send, place -> stored(id, place), done);
+    }
+
+    private void stored(long id, ChaosProducer.StoredLocation place) {
+        long now = System.nanoTime();
+        facts.add(
+                place.queue() < 0
+                        ? HistoryEvent.stored(id, now)
+                        : HistoryEvent.stored(id, place.queue(), place.offset(), now));
+    }
+
+    private <T> void ended(long id, CompletableFuture<T> call, Consumer<T> good, Runnable done) {
+        var unused = call.whenComplete((result, failure) -> {
+            long now = System.nanoTime();
+            if (failure == null) {
+                good.accept(result);
+            } else {
+                facts.add(
+                        sending.isNotStored(failure) ? HistoryEvent.notStored(id, now) : HistoryEvent.unknown(id, now));
+            }
+            done.run();
+            open.arriveAndDeregister();
+        });
+    }
+
+    private void later(int size) {
+        Instant due = Instant.ofEpochMilli(System.currentTimeMillis() + random.nextInt(DELAY_MILLIS_MAX));
+        boolean recalls = random.nextInt(10) == 0;
+        long id = begin(ChaosMessageKind.LATER, 0, due.toEpochMilli());
+        ended(
+                id,
+                sending.later(due, TestMessageBody.of(id, size)),
+                waiting -> {
+                    if (recalls) {
+                        recall(id, waiting);
+                    } else {
+                        facts.add(HistoryEvent.stored(id, System.nanoTime()));
+                    }
+                },
+                () -> {});
+    }
+
+    private void recall(long id, ChaosProducer.DelayedMessage waiting) {
+        open.register();
+        var unused = waiting.recall().whenComplete((recalled, failure) -> {
+            long now = System.nanoTime();
+            if (failure != null) {
+                facts.add(HistoryEvent.unsure(id, now));
+            } else {
+                facts.add(recalled ? HistoryEvent.notStored(id, now) : HistoryEvent.stored(id, now));
+            }
+            open.arriveAndDeregister();
+        });
+    }
+
+    private void half(int size) {
+        long id = begin(ChaosMessageKind.HALF, 0, 0);
+        ended(id, sending.half(TestMessageBody.of(id, size)), half -> end(id, half), () -> {});
+    }
+
+    private void end(long id, ChaosProducer.OpenTransaction half) {
+        open.register();
+        boolean commits = TestMessageBody.commits(id);
+        if (commits) {
+            facts.add(HistoryEvent.committing(id, System.nanoTime()));
+        }
+        var unused = half.end(commits).whenComplete((nothing, failure) -> {
+            long now = System.nanoTime();
+            // Even if the commit or rollback failed, a transaction status check produces the same outcome.
+            facts.add(commits ? HistoryEvent.stored(id, now) : HistoryEvent.notStored(id, now));
+            open.arriveAndDeregister();
+        });
+    }
+
+    private void together(int size) {
+        int count = 2 + random.nextInt(TOGETHER_MAX - 1);
+        int tag = next;
+        List<Long> ids = new ArrayList<>();
+        List<byte[]> bodies = new ArrayList<>();
+        for (int i = 0; i < count; i++) {
+            long id = begin(ChaosMessageKind.TOGETHER, tag, 0);
+            ids.add(id);
+            bodies.add(TestMessageBody.of(id, size / count));
+        }
+        CompletableFuture<List<ChaosProducer.StoredLocation>> send = sending.together(bodies);
+        for (int i = 0; i < count; i++) {
+            int index = i;
+            placed(ids.get(i), send.thenApply(places -> places.get(index)), () -> {});
+        }
+    }
+
+    /** Pauses or resumes sending. */
+    void setPaused(boolean on) {
+        silent = on;
+    }
+
+    /** Stops sending and waits until all sends have completed. */
+    void settle() throws InterruptedException {
+        pace.shutdown();
+        if (!pace.awaitTermination(SETTLE_SECONDS, TimeUnit.SECONDS)) {
+            throw new IllegalStateException("a send does not return");
+        }
+        int phase = open.arrive();
+        try {
+            open.awaitAdvanceInterruptibly(phase, SETTLE_SECONDS, TimeUnit.SECONDS);
+        } catch (TimeoutException e) {
+            throw new IllegalStateException(open.getUnarrivedParties() + " sends have no outcome", e);
+        }
+    }
+
+    @Override
+    public void close() {
+        pace.shutdownNow();
+        sending.close();
+    }
+}

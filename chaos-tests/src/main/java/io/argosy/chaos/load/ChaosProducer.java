@@ -1,0 +1,52 @@
+package io.argosy.chaos.load;
+
+import io.argosy.chaos.history.ChaosMessageKind;
+import java.time.Instant;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+
+/** The producer operations that a chaos run needs, implemented once per client library. */
+interface ChaosProducer extends AutoCloseable {
+
+    /**
+     * The location of a stored message.
+     *
+     * @param queue the run-wide queue number, or a negative number if the client does not report it
+     */
+    record StoredLocation(int queue, long offset) {
+        static final StoredLocation UNKNOWN = new StoredLocation(-1, -1);
+    }
+
+    /** A delayed message that has been stored. */
+    interface DelayedMessage {
+        /** Recalls the message. The result is true if no consumer will ever receive it. */
+        CompletableFuture<Boolean> recall();
+    }
+
+    /** A half message whose transaction is still open. */
+    interface OpenTransaction {
+        /** Commits the transaction, or rolls it back. */
+        CompletableFuture<?> end(boolean commit);
+    }
+
+    Set<ChaosMessageKind> sorts();
+
+    CompletableFuture<StoredLocation> toQueue(int queue, byte[] body);
+
+    CompletableFuture<StoredLocation> toGroup(String messageGroup, byte[] body);
+
+    CompletableFuture<StoredLocation> toFail(byte[] body);
+
+    CompletableFuture<DelayedMessage> later(Instant due, byte[] body);
+
+    CompletableFuture<OpenTransaction> half(byte[] body);
+
+    CompletableFuture<List<StoredLocation>> together(List<byte[]> bodies);
+
+    /** Returns whether the failure guarantees that the message was not stored. */
+    boolean isNotStored(Throwable failure);
+
+    @Override
+    void close();
+}

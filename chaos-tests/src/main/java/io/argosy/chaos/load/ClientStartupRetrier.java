@@ -1,0 +1,31 @@
+package io.argosy.chaos.load;
+
+import io.argosy.chaos.PollingWaiter;
+import org.apache.rocketmq.client.apis.ClientException;
+
+/** Retries the startup of a RocketMQ gRPC client, which fails if a response is slow, as on a busy machine. */
+public final class ClientStartupRetrier {
+
+    private static final int TRIES = 20;
+    private static final long REST_MILLIS = 500;
+
+    /** An action that creates and starts a client. */
+    public interface StartAction<T> {
+        T run() throws ClientException;
+    }
+
+    private ClientStartupRetrier() {}
+
+    public static <T> T retry(StartAction<T> start) throws ClientException {
+        for (int i = 1; ; i++) {
+            try {
+                return start.run();
+            } catch (ClientException | RuntimeException e) {
+                if (i == TRIES) {
+                    throw e;
+                }
+                PollingWaiter.pause(REST_MILLIS);
+            }
+        }
+    }
+}

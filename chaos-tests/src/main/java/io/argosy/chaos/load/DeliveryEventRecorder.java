@@ -1,0 +1,87 @@
+package io.argosy.chaos.load;
+
+import io.argosy.chaos.PollingWaiter;
+import io.argosy.chaos.history.ChaosConsumerGroup;
+import io.argosy.chaos.history.HistoryEvent;
+import io.argosy.chaos.history.HistoryEventWriter;
+import io.argosy.chaos.history.TestMessageBody;
+import java.util.OptionalLong;
+import java.util.Random;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.ThreadLocalRandom;
+
+/** Records the deliveries and acknowledgements of a client's consumers in the history file. */
+final class DeliveryEventRecorder {
+
+    /** The duration of slow processing. It exceeds the time after which the broker repeats a possibly lost delivery. */
+    private static final int LONG_MILLIS = 40_000;
+
+    /** One in this many FIFO messages is processed slowly. */
+    private static final int LONG_OF = 100;
+
+    /** The maximum number of messages in slow processing at once, so that other messages still make progress. */
+    private static final int LONG_AT_ONCE = 4;
+
+    private static final int SHORT_MILLIS_MAX = 10;
+
+    private final HistoryEventWriter facts;
+    private final int client;
+    private final Semaphore longOnes;
+
+    /**
+     * @param client the process number, unique within the run
+     * @param patient whether some FIFO messages are processed very slowly
+     */
+    DeliveryEventRecorder(HistoryEventWriter facts, int client, boolean patient) {
+        this.facts = facts;
+        this.client = client;
+        this.longOnes = new Semaphore(patient ? LONG_AT_ONCE : 0);
+    }
+
+    /**
+     * Records a delivery.
+     *
+     * @param askedNanos when the consumer sent its receive request, or 0 if unknown
+     * @return the message ID, or empty if the body is corrupt
+     */
+    OptionalLong got(ChaosConsumerGroup group, byte[] body, long askedNanos) {
+        OptionalLong id = TestMessageBody.id(body);
+        if (id.isPresent()) {
+            facts.add(HistoryEvent.delivered(
+                            group, id.getAsLong(), askedNanos, System.nanoTime(), System.currentTimeMillis())
+                    .by(client));
+            if (group.topic().isFifo()) {
+                // Only push consumers process slowly, because they keep a message for as long as they are alive.
+                work(group != ChaosConsumerGroup.OFFICIAL_SIMPLE);
+            }
+        } else {
+            facts.add(HistoryEvent.corrupt(-1, -1));
+        }
+        return id;
+    }
+
+    /** Simulates processing time, so that a concurrent delivery in the same message group shows up as an overlap. */
+    private void work(boolean mayBeLong) {
+        Random random = ThreadLocalRandom.current();
+        if (mayBeLong && random.nextInt(LONG_OF) == 0 && longOnes.tryAcquire()) {
+            PollingWaiter.pause(LONG_MILLIS);
+            longOnes.release();
+        } else {
+            PollingWaiter.pause(random.nextInt(SHORT_MILLIS_MAX));
+        }
+    }
+
+    /** Records that a consumer is about to acknowledge a message. */
+    void done(ChaosConsumerGroup group, long id) {
+        facts.add(HistoryEvent.acknowledging(group, id, System.nanoTime()).by(client));
+    }
+
+    /** Records that a consumer is about to nack a message. */
+    void failed(ChaosConsumerGroup group, long id) {
+        facts.add(HistoryEvent.failed(group, id, System.nanoTime()).by(client));
+    }
+
+    void add(HistoryEvent fact) {
+        facts.add(fact);
+    }
+}

@@ -1,0 +1,140 @@
+package io.argosy.chaos.load;
+
+import io.argosy.chaos.PollingWaiter;
+import io.argosy.chaos.RocketMqGrpcClients;
+import io.argosy.chaos.history.ChaosConsumerGroup;
+import java.io.Closeable;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.function.Predicate;
+import org.apache.rocketmq.client.apis.ClientException;
+import org.apache.rocketmq.client.apis.consumer.ConsumeResult;
+import org.apache.rocketmq.client.apis.consumer.MessageListener;
+import org.apache.rocketmq.client.apis.consumer.SimpleConsumer;
+import org.apache.rocketmq.client.apis.message.MessageView;
+
+/** Runs the chaos consumers that use the RocketMQ gRPC client. */
+final class RocketMqChaosConsumers implements AutoCloseable {
+
+    private static final Duration AWAIT = Duration.ofSeconds(2);
+    private static final Duration INVISIBLE = Duration.ofSeconds(30);
+
+    /**
+     * The time after which the rest of a received batch is skipped, well before the broker redelivers it to other
+     * consumers.
+     */
+    private static final long FRESH_NANOS = Duration.ofSeconds(15).toNanos();
+
+    private static final int RECEIVERS = 16;
+
+    private final DeliveryEventRecorder receiving;
+    private final List<Closeable> consumers = new ArrayList<>();
+    private final ExecutorService threads = Executors.newCachedThreadPool();
+    private volatile boolean closed;
+
+    RocketMqChaosConsumers(RocketMqGrpcClients client, DeliveryEventRecorder receiving, Set<ChaosConsumerGroup> groups)
+            throws ClientException {
+        this.receiving = receiving;
+        for (ChaosConsumerGroup group : groups) {
+            if (group == ChaosConsumerGroup.OFFICIAL || group == ChaosConsumerGroup.OFFICIAL_ORDERED) {
+                MessageListener listener =
+                        view -> isDone(group, view, 50) ? ConsumeResult.SUCCESS : ConsumeResult.FAILURE;
+                consumers.add(ClientStartupRetrier.retry(
+                        () -> client.pushConsumer(group.title(), group.topic().title(), listener)));
+            } else if (group == ChaosConsumerGroup.OFFICIAL_SIMPLE) {
+                SimpleConsumer consumer = ClientStartupRetrier.retry(
+                        () -> client.simpleConsumer(group.title(), group.topic().title(), AWAIT));
+                consumers.add(consumer);
+                for (int i = 0; i < RECEIVERS; i++) {
+                    threads.execute(() -> receive(group, consumer));
+                }
+            }
+        }
+    }
+
+    /**
+     * Starts a push consumer that runs until the process exits.
+     *
+     * @param work processes a message body and returns whether to acknowledge it
+     */
+    static void push(String endpoints, ChaosConsumerGroup group, Predicate<byte[]> work) throws ClientException {
+        MessageListener listener = view -> work.test(body(view)) ? ConsumeResult.SUCCESS : ConsumeResult.FAILURE;
+        RocketMqGrpcClients client = new RocketMqGrpcClients(endpoints, true);
+        var unused = ClientStartupRetrier.retry(
+                () -> client.pushConsumer(group.title(), group.topic().title(), listener));
+    }
+
+    static byte[] body(MessageView view) {
+        byte[] body = new byte[view.getBody().remaining()];
+        view.getBody().get(body);
+        return body;
+    }
+
+    /** @param failsOf one in this many messages fails on its first delivery */
+    private boolean isDone(ChaosConsumerGroup group, MessageView view, int failsOf) {
+        OptionalLong id = receiving.got(group, body(view), 0);
+        if (view.getDeliveryAttempt() == 1 && view.getMessageId().hashCode() % failsOf == 0) {
+            id.ifPresent(known -> receiving.failed(group, known));
+            return false;
+        }
+        id.ifPresent(known -> receiving.done(group, known));
+        return true;
+    }
+
+    private void receive(ChaosConsumerGroup group, SimpleConsumer consumer) {
+        while (!closed) {
+            try {
+                take(group, consumer);
+            } catch (ClientException | RuntimeException e) {
+                // The leader failed. Unacknowledged messages will be redelivered.
+                PollingWaiter.pause(50);
+            }
+        }
+    }
+
+    /**
+     * Receives and processes one batch. After a message fails, the rest of its message group is skipped, to be
+     * redelivered in order.
+     */
+    private void take(ChaosConsumerGroup group, SimpleConsumer consumer) throws ClientException {
+        Set<String> held = new HashSet<>();
+        List<MessageView> views = consumer.receive(16, INVISIBLE);
+        long cameNanos = System.nanoTime();
+        for (MessageView view : views) {
+            String messageGroup = view.getMessageGroup().orElseThrow();
+            if (held.contains(messageGroup) || System.nanoTime() - cameNanos > FRESH_NANOS) {
+                continue;
+            }
+            if (!isDone(group, view, 300)) {
+                held.add(messageGroup);
+                continue;
+            }
+            try {
+                consumer.ack(view);
+            } catch (ClientException e) {
+                held.add(messageGroup);
+            }
+        }
+    }
+
+    @Override
+    public void close() {
+        closed = true;
+        for (Closeable consumer : consumers) {
+            try {
+                consumer.close();
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
+        threads.shutdown();
+    }
+}

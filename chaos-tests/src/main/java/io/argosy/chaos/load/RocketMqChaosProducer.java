@@ -1,0 +1,135 @@
+package io.argosy.chaos.load;
+
+import io.argosy.chaos.RocketMqGrpcClients;
+import io.argosy.chaos.history.ChaosMessageKind;
+import io.argosy.chaos.history.ChaosTopic;
+import io.argosy.chaos.history.TestMessageBody;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Instant;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.function.LongConsumer;
+import org.apache.rocketmq.client.apis.ClientException;
+import org.apache.rocketmq.client.apis.message.Message;
+import org.apache.rocketmq.client.apis.producer.Producer;
+import org.apache.rocketmq.client.apis.producer.Transaction;
+import org.apache.rocketmq.client.apis.producer.TransactionChecker;
+import org.apache.rocketmq.client.apis.producer.TransactionResolution;
+
+/** Sends chaos messages with the unmodified Apache RocketMQ 5 gRPC client. */
+final class RocketMqChaosProducer implements ChaosProducer {
+
+    private static final int THREADS = 4;
+
+    private final Producer producer;
+    /** Runs transactions and recalls, for which the client has only blocking calls. */
+    private final ExecutorService blocking = Executors.newFixedThreadPool(THREADS);
+
+    /** @param committing called with the message ID before a transaction is committed in response to a status check */
+    RocketMqChaosProducer(RocketMqGrpcClients client, LongConsumer committing) throws ClientException {
+        TransactionChecker checker = view -> {
+            long id = TestMessageBody.id(RocketMqChaosConsumers.body(view)).orElseThrow();
+            if (!TestMessageBody.commits(id)) {
+                return TransactionResolution.ROLLBACK;
+            }
+            committing.accept(id);
+            return TransactionResolution.COMMIT;
+        };
+        producer = ClientStartupRetrier.retry(() -> client.transactionProducer(ChaosTopic.MAIN.title(), checker));
+    }
+
+    @Override
+    public Set<ChaosMessageKind> sorts() {
+        return EnumSet.of(
+                ChaosMessageKind.PLAIN,
+                ChaosMessageKind.SEQUENCE,
+                ChaosMessageKind.LATER,
+                ChaosMessageKind.HALF,
+                ChaosMessageKind.FAILING);
+    }
+
+    private CompletableFuture<StoredLocation> send(Message message) {
+        return producer.sendAsync(message).thenApply(receipt -> StoredLocation.UNKNOWN);
+    }
+
+    @Override
+    public CompletableFuture<StoredLocation> toQueue(int queue, byte[] body) {
+        return send(RocketMqGrpcClients.message(ChaosTopic.MAIN.title(), body));
+    }
+
+    @Override
+    public CompletableFuture<StoredLocation> toGroup(String messageGroup, byte[] body) {
+        return send(RocketMqGrpcClients.message(ChaosTopic.SEQUENCES.title(), messageGroup, body));
+    }
+
+    @Override
+    public CompletableFuture<StoredLocation> toFail(byte[] body) {
+        return send(RocketMqGrpcClients.message(ChaosTopic.FAILING.title(), body));
+    }
+
+    private <T> CompletableFuture<T> blocking(Callable<T> call) {
+        return CompletableFuture.supplyAsync(
+                () -> {
+                    try {
+                        return call.call();
+                    } catch (Exception e) {
+                        throw new CompletionException(e);
+                    }
+                },
+                blocking);
+    }
+
+    @Override
+    public CompletableFuture<DelayedMessage> later(Instant due, byte[] body) {
+        String topic = ChaosTopic.MAIN.title();
+        return producer.sendAsync(RocketMqGrpcClients.message(topic, body, due))
+                .thenApply(receipt -> () -> blocking(() -> {
+                    producer.recallMessage(topic, receipt.getRecallHandle());
+                    return true;
+                }));
+    }
+
+    @Override
+    public CompletableFuture<OpenTransaction> half(byte[] body) {
+        return blocking(() -> {
+            Transaction transaction = producer.beginTransaction();
+            producer.send(RocketMqGrpcClients.message(ChaosTopic.MAIN.title(), body), transaction);
+            return commit -> blocking(() -> {
+                if (commit) {
+                    transaction.commit();
+                } else {
+                    transaction.rollback();
+                }
+                return true;
+            });
+        });
+    }
+
+    @Override
+    public CompletableFuture<List<StoredLocation>> together(List<byte[]> bodies) {
+        throw new UnsupportedOperationException("the official client cannot send together");
+    }
+
+    /** Returns false, because this client does not distinguish a rejection from a lost response. */
+    @Override
+    public boolean isNotStored(Throwable failure) {
+        return false;
+    }
+
+    @Override
+    public void close() {
+        blocking.shutdownNow();
+        try {
+            producer.close();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+}

@@ -1,0 +1,79 @@
+package io.argosy.chaos.loads;
+
+import io.argosy.chaos.ProcessCluster;
+import io.argosy.proto.v2.ClientType;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.FilterExpression;
+import io.argosy.proto.v2.FilterType;
+import io.argosy.proto.v2.Resource;
+import io.argosy.proto.v2.Settings;
+import io.argosy.proto.v2.Subscription;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * A workload of 100,000 subscriptions with distinct SQL filters, whose clients send a heartbeat to a follower every
+ * second.
+ */
+final class ManySubscriptionsWorkload implements StressWorkload {
+
+    private static final int SUBSCRIPTIONS = 100_000;
+
+    /** The number of subscriptions per client. The broker rejects clients with too many. */
+    private static final int PER_CLIENT = 4_000;
+
+    private static final int REFUSED = 10_000;
+    private static final int SECONDS = 30;
+
+    @Override
+    public String run(ProcessCluster cluster) throws Exception {
+        int leader = ReplicaProcessMonitor.leader(cluster);
+        String address = cluster.replicaAddress(ReplicaProcessMonitor.follower(cluster));
+        List<RawTelemetrySession> clients = new ArrayList<>();
+        try {
+            RawTelemetrySession greedy = new RawTelemetrySession(address, "greedy", settings(0, REFUSED));
+            clients.add(greedy);
+            Code refusal = greedy.answer().getStatus().getCode();
+            int known = 0;
+            for (int i = 1; i <= SUBSCRIPTIONS / PER_CLIENT; i++) {
+                RawTelemetrySession client = new RawTelemetrySession(address, "client-" + i, settings(i, PER_CLIENT));
+                clients.add(client);
+                known += client.answer().getStatus().getCode() == Code.OK ? PER_CLIENT : 0;
+            }
+            double before = ReplicaProcessMonitor.cpuSeconds(cluster, leader);
+            for (int second = 0; second < SECONDS; second++) {
+                clients.forEach(RawTelemetrySession::beat);
+                TimeUnit.SECONDS.sleep(1);
+            }
+            return String.format(
+                    Locale.ROOT,
+                    "%d subscriptions; %d of one client: %s; the leader worked %.1f s of %d",
+                    known,
+                    REFUSED,
+                    refusal,
+                    ReplicaProcessMonitor.cpuSeconds(cluster, leader) - before,
+                    SECONDS);
+        } finally {
+            clients.forEach(RawTelemetrySession::close);
+        }
+    }
+
+    private static Settings settings(int client, int topics) {
+        Subscription.Builder subscription =
+                Subscription.newBuilder().setGroup(Resource.newBuilder().setName("group-" + client));
+        for (int i = 0; i < topics; i++) {
+            subscription
+                    .addSubscriptionsBuilder()
+                    .setTopic(Resource.newBuilder().setName("topic-" + i))
+                    .setExpression(FilterExpression.newBuilder()
+                            .setType(FilterType.SQL)
+                            .setExpression("client = " + client + " AND amount > " + i));
+        }
+        return Settings.newBuilder()
+                .setClientType(ClientType.PUSH_CONSUMER)
+                .setSubscription(subscription)
+                .build();
+    }
+}

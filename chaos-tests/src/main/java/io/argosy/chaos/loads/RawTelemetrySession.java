@@ -1,0 +1,83 @@
+package io.argosy.chaos.loads;
+
+import io.argosy.proto.v2.HeartbeatRequest;
+import io.argosy.proto.v2.MessagingServiceGrpc;
+import io.argosy.proto.v2.MessagingServiceGrpc.MessagingServiceStub;
+import io.argosy.proto.v2.Settings;
+import io.argosy.proto.v2.TelemetryCommand;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.MetadataUtils;
+import io.grpc.stub.StreamObserver;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/** A minimal client session with a single replica, which sends only its settings and heartbeats. */
+final class RawTelemetrySession implements AutoCloseable {
+
+    private static final Metadata.Key<String> CLIENT_ID =
+            Metadata.Key.of("x-mq-client-id", Metadata.ASCII_STRING_MARSHALLER);
+
+    private final ManagedChannel channel;
+    private final MessagingServiceStub stub;
+    private final HeartbeatRequest heartbeat;
+    private final CompletableFuture<TelemetryCommand> answer = new CompletableFuture<>();
+    private final AtomicInteger statusChecks = new AtomicInteger();
+
+    RawTelemetrySession(String address, String clientId, Settings settings) {
+        channel = NettyChannelBuilder.forTarget(address).usePlaintext().build();
+        Metadata headers = new Metadata();
+        headers.put(CLIENT_ID, clientId);
+        stub = MessagingServiceGrpc.newStub(channel)
+                .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers));
+        heartbeat = HeartbeatRequest.newBuilder()
+                .setClientType(settings.getClientType())
+                .setGroup(settings.getSubscription().getGroup())
+                .build();
+        stub.telemetry(new ResponseObserver<>(this::onCommand))
+                .onNext(TelemetryCommand.newBuilder().setSettings(settings).build());
+    }
+
+    private void onCommand(TelemetryCommand command) {
+        if (command.hasRecoverOrphanedTransactionCommand()) {
+            statusChecks.incrementAndGet();
+        } else {
+            answer.complete(command);
+        }
+    }
+
+    /** Waits for the broker's response to the settings. */
+    TelemetryCommand answer() throws Exception {
+        return answer.get(30, TimeUnit.SECONDS);
+    }
+
+    /** Returns the number of transaction status checks received so far. */
+    int statusChecks() {
+        return statusChecks.get();
+    }
+
+    void beat() {
+        stub.withDeadlineAfter(10, TimeUnit.SECONDS).heartbeat(heartbeat, new ResponseObserver<>(alive -> {}));
+    }
+
+    @Override
+    public void close() {
+        channel.shutdownNow();
+    }
+
+    /** A stream observer that ignores errors, because {@link ReplicaProcessMonitor} detects a failed replica. */
+    private record ResponseObserver<T>(java.util.function.Consumer<T> taker) implements StreamObserver<T> {
+        @Override
+        public void onNext(T message) {
+            taker.accept(message);
+        }
+
+        @Override
+        public void onError(Throwable failure) {}
+
+        @Override
+        public void onCompleted() {}
+    }
+}

@@ -1,0 +1,26 @@
+package io.argosy.chaos.loads;
+
+/** The stress workloads, named as on the command line. */
+enum StressWorkloadType {
+    redrive,
+    orphans,
+    ordered,
+    filters,
+    questions,
+    timers,
+    subscriptions,
+    held;
+
+    StressWorkload load() {
+        return switch (this) {
+            case redrive -> new DeadLetterRedriveWorkload();
+            case orphans -> new OrphanedTransactionsWorkload();
+            case ordered -> new BlockedMessageGroupWorkload();
+            case filters -> new MixedFiltersWorkload();
+            case questions -> new TransactionChecksWorkload();
+            case timers -> new DelayedMessageSearchWorkload();
+            case subscriptions -> new ManySubscriptionsWorkload();
+            case held -> new UnackedMessagesWorkload();
+        };
+    }
+}

@@ -1,0 +1,37 @@
+package io.argosy.chaos.loads;
+
+import io.argosy.chaos.ProcessCluster;
+import io.argosy.client.Message;
+import io.argosy.proto.v2.ClientType;
+import io.argosy.proto.v2.Publishing;
+import io.argosy.proto.v2.Resource;
+import io.argosy.proto.v2.Settings;
+import java.util.concurrent.TimeUnit;
+
+/** A workload of 50,000 open transactions whose producer receives the status checks through a follower. */
+final class TransactionChecksWorkload implements StressWorkload {
+
+    private static final int TRANSACTIONS = 50_000;
+    private static final int AT_ONCE = 2_000;
+    private static final int SECONDS = 75;
+
+    @Override
+    public String run(ProcessCluster cluster) throws Exception {
+        BacklogPreloader.begin(
+                cluster, TRANSACTIONS, AT_ONCE, i -> Message.of("payments", BacklogPreloader.smallBody()));
+        Settings settings = Settings.newBuilder()
+                .setClientType(ClientType.PRODUCER)
+                .setPublishing(
+                        Publishing.newBuilder().addTopics(Resource.newBuilder().setName("payments")))
+                .build();
+        try (RawTelemetrySession producer = new RawTelemetrySession(
+                cluster.replicaAddress(ReplicaProcessMonitor.follower(cluster)), "producer", settings)) {
+            for (int i = 0; i < SECONDS; i++) {
+                producer.beat();
+                TimeUnit.SECONDS.sleep(1);
+            }
+            return "in " + SECONDS + " s the producer was asked " + producer.statusChecks() + " times about "
+                    + TRANSACTIONS + " transactions";
+        }
+    }
+}

@@ -1,0 +1,59 @@
+package io.argosy.chaos.run;
+
+import io.argosy.chaos.run.HistoryFileTailer.ClientLibrary;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Records the number and latency of send acknowledgements for each second of a run. Thread-safe. */
+@SuppressWarnings("EnumOrdinal") // The ordinals are used only within one run.
+final class AckLatencyTimeline {
+
+    /** The number of latency histogram buckets. Bucket bounds grow by a factor of the square root of two. */
+    private static final int STEPS = 40;
+
+    private static final class SecondStats {
+        private final int[] counts = new int[ClientLibrary.values().length];
+        private final int[][] latencies = new int[ClientLibrary.values().length][STEPS];
+    }
+
+    private final List<SecondStats> seconds = new ArrayList<>();
+
+    synchronized void acknowledged(ClientLibrary library, long atMillis, long tookMillis) {
+        int second = (int) Math.max(0, atMillis / 1000);
+        while (seconds.size() <= second) {
+            seconds.add(new SecondStats());
+        }
+        SecondStats in = seconds.get(second);
+        in.counts[library.ordinal()]++;
+        in.latencies[library.ordinal()][step(tookMillis)]++;
+    }
+
+    private static int step(long millis) {
+        return millis <= 1 ? 0 : Math.min(STEPS - 1, (int) Math.round(2 * Math.log((double) millis) / Math.log(2)));
+    }
+
+    synchronized int seconds() {
+        return seconds.size();
+    }
+
+    synchronized int count(ClientLibrary library, int second) {
+        return seconds.get(second).counts[library.ordinal()];
+    }
+
+    /**
+     * Returns a latency percentile for one second, in milliseconds and accurate to 20 %, or 0 if nothing was
+     * acknowledged.
+     */
+    synchronized long percentile(ClientLibrary library, int second, int percent) {
+        int[] latencies = seconds.get(second).latencies[library.ordinal()];
+        long wanted = (long) Math.ceil(count(library, second) * percent / 100.0);
+        long sum = 0;
+        for (int step = 0; step < STEPS && wanted > 0; step++) {
+            sum += latencies[step];
+            if (sum >= wanted) {
+                return Math.round(Math.pow(2, step / 2.0));
+            }
+        }
+        return 0;
+    }
+}

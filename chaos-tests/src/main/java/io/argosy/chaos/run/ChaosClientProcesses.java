@@ -1,0 +1,304 @@
+package io.argosy.chaos.run;
+
+import io.argosy.chaos.NodeJsClientScripts;
+import io.argosy.chaos.history.ChaosConsumerGroup;
+import io.argosy.chaos.history.ChaosMessageKind;
+import io.argosy.chaos.history.ChaosTopic;
+import io.argosy.chaos.history.HistoryEventWriter;
+import io.argosy.chaos.load.LoadMain;
+import io.argosy.chaos.run.HistoryFileTailer.ClientLibrary;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.io.UncheckedIOException;
+import java.lang.ProcessBuilder.Redirect;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.IntFunction;
+import java.util.stream.Collectors;
+
+/** Starts and controls the client processes of a run. A killed process is replaced by one with a new number. */
+final class ChaosClientProcesses implements AutoCloseable {
+
+    /** The first client number. Lower numbers are reserved for producers in this process. */
+    static final int FIRST = 1;
+
+    private static final long END_SECONDS = 60;
+
+    /**
+     * The configuration of the client processes.
+     *
+     * @param rate the total number of messages per second
+     * @param own the number of processes that use the Argosy client
+     * @param official whether an additional process uses the RocketMQ gRPC client
+     * @param node the Node.js client scripts, if a Node.js process consumes FIFO messages
+     * @param messageGroups the number of message groups per producer
+     * @param patient whether consumers process some FIFO messages very slowly
+     */
+    record WorkloadConfig(
+            String endpoints,
+            int rate,
+            long seed,
+            Set<ChaosMessageKind> sorts,
+            Set<ChaosConsumerGroup> groups,
+            int own,
+            boolean official,
+            Optional<NodeJsClientScripts> node,
+            int messageGroups,
+            boolean patient) {}
+
+    private static final class ClientProcess {
+        private final IntFunction<Process> starts;
+        private int number;
+        private Process process;
+        private PrintStream words;
+
+        private ClientProcess(IntFunction<Process> starts, int number) {
+            this.starts = starts;
+            start(number);
+        }
+
+        private void start(int newNumber) {
+            number = newNumber;
+            process = starts.apply(newNumber);
+            words = new PrintStream(process.getOutputStream(), true, StandardCharsets.UTF_8);
+        }
+    }
+
+    private final Path folder;
+    private final WorkloadConfig work;
+    private final HistoryFileTailer observer;
+    private final List<ClientProcess> clients = new ArrayList<>();
+    private int next = FIRST;
+
+    /** @param folder the directory for the clients' history and log files */
+    ChaosClientProcesses(Path folder, WorkloadConfig work, HistoryFileTailer observer) {
+        this.folder = folder;
+        this.work = work;
+        this.observer = observer;
+        int shares = work.own + (work.official ? 1 : 0);
+        Set<ChaosConsumerGroup> groups = EnumSet.copyOf(work.groups);
+        for (int i = 0; i < work.own; i++) {
+            add(ClientLibrary.ARGOSY, work.rate / shares, groups);
+            // Only the first client seeks. Two seeking consumers with the same group name would make the report
+            // confusing.
+            groups = EnumSet.copyOf(groups);
+            groups.remove(ChaosConsumerGroup.SEEKING);
+        }
+        if (work.official) {
+            add(ClientLibrary.OFFICIAL, work.rate / shares, work.groups);
+        }
+        work.node.ifPresent(scripts -> add(number -> startNode(scripts, number)));
+    }
+
+    private void add(ClientLibrary library, int rate, Set<ChaosConsumerGroup> groups) {
+        add(number -> startLoad(library, rate, groups, number));
+    }
+
+    private void add(IntFunction<Process> starts) {
+        clients.add(new ClientProcess(starts, newNumber()));
+    }
+
+    /** Allocates a number for a new producer or consumer process. */
+    int newNumber() {
+        return next++;
+    }
+
+    /** Returns the path of a client's history or log file. */
+    Path file(int number, String ending) {
+        return folder.resolve("client-" + number + ending);
+    }
+
+    private static <E extends Enum<E>> String names(Set<E> values) {
+        return values.stream().map(Enum::name).collect(Collectors.joining(","));
+    }
+
+    private Process startLoad(ClientLibrary library, int rate, Set<ChaosConsumerGroup> groups, int number) {
+        List<String> options = new ArrayList<>(List.of(
+                "--rate",
+                Integer.toString(Math.max(1, rate)),
+                "--seed",
+                Long.toString(work.seed + number),
+                "--sorts",
+                names(work.sorts),
+                "--groups",
+                names(groups),
+                "--message-groups",
+                Integer.toString(work.messageGroups)));
+        if (library == ClientLibrary.OFFICIAL) {
+            options.add("--official");
+        }
+        if (work.patient) {
+            options.add("--patient");
+        }
+        return start(LoadMain.class, library, number, options);
+    }
+
+    /**
+     * Starts a client process, waits until it has created its history file, and registers that file with the observer.
+     */
+    Process start(Class<?> main, ClientLibrary library, int number, List<String> options) {
+        Path facts = file(number, ".facts");
+        List<String> command = new ArrayList<>(List.of(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-XX:+UseSerialGC",
+                "-XX:TieredStopAtLevel=1",
+                "-Xmx256m",
+                "-Drocketmq.log.level=WARN",
+                "-Duser.home=" + folder,
+                "-cp",
+                System.getProperty("java.class.path"),
+                main.getName(),
+                "--endpoints",
+                work.endpoints,
+                "--facts",
+                facts.toString(),
+                "--number",
+                Integer.toString(number)));
+        command.addAll(options);
+        return start(new ProcessBuilder(command), library, number);
+    }
+
+    private Process startNode(NodeJsClientScripts scripts, int number) {
+        Path facts = file(number, ".facts");
+        String numbers = String.format(
+                Locale.ROOT,
+                "{\"topic\": \"%s\", \"awaitMillis\": 2000, %s, %s, %s}",
+                ChaosTopic.SEQUENCES.title(),
+                ofGroup("push", ChaosConsumerGroup.NODE_ORDERED),
+                ofGroup("simple", ChaosConsumerGroup.NODE_SIMPLE),
+                HistoryEventWriter.jsonMembers());
+        return start(
+                scripts.command(
+                        folder, "ordered.js", work.endpoints, facts.toString(), Integer.toString(number), numbers),
+                ClientLibrary.OFFICIAL,
+                number);
+    }
+
+    @SuppressWarnings("EnumOrdinal") // The ordinals are used only within one run.
+    private static String ofGroup(String way, ChaosConsumerGroup group) {
+        return String.format(
+                Locale.ROOT, "\"%s\": {\"title\": \"%s\", \"number\": %d}", way, group.title(), group.ordinal());
+    }
+
+    private Process start(ProcessBuilder builder, ClientLibrary library, int number) {
+        Path facts = file(number, ".facts");
+        try {
+            Process process = builder.redirectError(
+                            Redirect.to(file(number, ".log").toFile()))
+                    .start();
+            while (!Files.exists(facts)) {
+                if (process.waitFor(10, TimeUnit.MILLISECONDS)) {
+                    throw new IllegalStateException("client " + number + " did not start; see " + folder);
+                }
+            }
+            observer.follow(facts, library);
+            return process;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IllegalStateException("interrupted", e);
+        }
+    }
+
+    boolean hasOfficial() {
+        return work.official;
+    }
+
+    int count() {
+        return clients.size();
+    }
+
+    /** Throws if a client has exited on its own, which indicates an error that no injected fault explains. */
+    void requireAlive() {
+        for (ClientProcess client : clients) {
+            if (!client.process.isAlive()) {
+                throw new IllegalStateException(
+                        "a client ended by itself with " + client.process.exitValue() + "; see its log in " + folder);
+            }
+        }
+    }
+
+    /** Kills a client with SIGKILL and starts a replacement. */
+    void kill(int index) {
+        ClientProcess client = clients.get(index);
+        client.process.destroyForcibly();
+        try {
+            client.process.waitFor();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        observer.history().clientDied(client.number, System.nanoTime());
+        client.start(newNumber());
+    }
+
+    /** Suspends a client with SIGSTOP for as long as the action runs. */
+    void whilePaused(int index, Runnable action) {
+        ClientProcess client = clients.get(index);
+        long pausedNanos = System.nanoTime();
+        signal("STOP", client.process);
+        try {
+            action.run();
+        } finally {
+            signal("CONT", client.process);
+            observer.history().clientPaused(client.number, pausedNanos, System.nanoTime());
+        }
+    }
+
+    private static void signal(String name, Process process) {
+        try {
+            int code = new ProcessBuilder("kill", "-" + name, Long.toString(process.pid()))
+                    .start()
+                    .waitFor();
+            if (code != 0) {
+                throw new IllegalStateException("kill -" + name + " exited with " + code);
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /** Pauses or resumes sending in all clients. */
+    void setPaused(boolean on) {
+        clients.forEach(client -> client.words.println(on ? "silence" : "speak"));
+    }
+
+    /** Stops sending in all clients and waits until all sends have completed. */
+    void settle() {
+        clients.forEach(client -> client.words.println("settle"));
+        for (ClientProcess client : clients) {
+            // Skip any output from the client libraries.
+            if (client.process.inputReader(StandardCharsets.UTF_8).lines().noneMatch("settled"::equals)) {
+                throw new IllegalStateException(
+                        "a client ended before its sends had an outcome; see its log in " + folder);
+            }
+        }
+    }
+
+    /** Stops the clients by closing their standard input. */
+    @Override
+    public void close() {
+        observer.history().consumersLeave(System.nanoTime());
+        clients.forEach(client -> client.words.close());
+        for (ClientProcess client : clients) {
+            try {
+                if (!client.process.waitFor(END_SECONDS, TimeUnit.SECONDS)) {
+                    client.process.destroyForcibly();
+                }
+            } catch (InterruptedException e) {
+                client.process.destroyForcibly();
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+}

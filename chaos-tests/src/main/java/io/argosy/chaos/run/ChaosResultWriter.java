@@ -1,0 +1,35 @@
+package io.argosy.chaos.run;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.SerializationFeature;
+import io.argosy.chaos.history.GuaranteeViolation;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.EnumMap;
+import java.util.LinkedHashMap;
+import java.util.Map;
+
+/** Writes the statistics of a run as JSON, for {@link ResultTable} and other tools. */
+final class ChaosResultWriter {
+
+    private ChaosResultWriter() {}
+
+    static void write(Path file, ChaosRunResult outcome) throws IOException {
+        Map<GuaranteeViolation, Long> anomalies = new EnumMap<>(GuaranteeViolation.class);
+        for (GuaranteeViolation kind : GuaranteeViolation.values()) {
+            anomalies.put(kind, outcome.anomalies().count(kind));
+        }
+        Map<String, Object> result = new LinkedHashMap<>();
+        result.put("scenario", outcome.scenario());
+        result.put("seed", outcome.seed());
+        result.put("passed", outcome.isGood());
+        result.put("seconds", outcome.seconds());
+        result.put("faults", outcome.faults());
+        result.put("failovers", outcome.failovers());
+        result.put("totals", outcome.totals());
+        result.put("anomalies", anomalies);
+        result.put("gaps", outcome.gaps());
+        result.put("logs", outcome.logs());
+        new ObjectMapper().enable(SerializationFeature.INDENT_OUTPUT).writeValue(file.toFile(), result);
+    }
+}

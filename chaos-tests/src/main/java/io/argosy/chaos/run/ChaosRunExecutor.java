@@ -1,0 +1,386 @@
+package io.argosy.chaos.run;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.argosy.chaos.LogComparison;
+import io.argosy.chaos.NodeJsClientScripts;
+import io.argosy.chaos.PollingWaiter;
+import io.argosy.chaos.ProcessCluster;
+import io.argosy.chaos.history.ChaosConsumerGroup;
+import io.argosy.chaos.history.ChaosHistoryChecker;
+import io.argosy.chaos.history.ChaosMessageKind;
+import io.argosy.chaos.history.ChaosTopic;
+import io.argosy.chaos.link.ClusterLinkProxies;
+import io.argosy.chaos.run.FinalQueueReader.QueueDigest;
+import io.argosy.chaos.run.HistoryFileTailer.ClientLibrary;
+import io.argosy.client.ArgosyClient;
+import io.argosy.client.ArgosyException;
+import io.argosy.client.QueueRef;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Executes one chaos run: starts the clients, injects faults repeatedly, waits for outstanding deliveries, and checks
+ * the history.
+ */
+final class ChaosRunExecutor {
+
+    /**
+     * The timeout for the final deliveries. Retries and the reassignment of dead clients' queues take several seconds.
+     */
+    private static final Duration DELIVERY = Duration.ofMinutes(3);
+
+    /** The timeout for all clients to start, sized for a busy machine. */
+    private static final Duration START = Duration.ofMinutes(5);
+
+    /**
+     * The normal consumer lag, in seconds of traffic. Some messages are delayed, and some are queued behind a failed
+     * message.
+     */
+    private static final long NORMAL_LAG_SECONDS = 8;
+
+    /** The maximum time for a leader's response to reach a client on a busy machine. */
+    static final long IN_FLIGHT_NANOS = Duration.ofSeconds(2).toNanos();
+
+    /** The delivery timeout for runs in which messages are expected to be missing. */
+    private static final Duration SHORT_DELIVERY = Duration.ofSeconds(20);
+
+    /**
+     * @param seconds how long to inject faults; each fault is injected at least once regardless
+     * @param rate the number of messages per second
+     * @param seed determines the order and targets of the faults
+     * @param patient whether to use the full timeout for the final deliveries
+     * @param home the source checkout or an unpacked distribution
+     */
+    record RunOptions(ChaosScenario scenario, int seconds, int rate, long seed, boolean patient, Path home) {}
+
+    private final ProcessCluster cluster;
+    private final Optional<ProcessCluster> earlier;
+    private final ClusterLinkProxies links;
+    private final HistoryFileTailer observer;
+    private final RunOptions orders;
+    private final ChaosScenario scenario;
+    private final PrintStream out;
+    private final List<InjectedFaultResult> struck = new ArrayList<>();
+    /** Supplies the current replica IDs, which faults can change. */
+    private final ClusterMembers members;
+    /** A failure detected outside the history check. */
+    private Optional<String> wrong = Optional.empty();
+
+    /**
+     * @param cluster the running cluster
+     * @param earlier a handle to the same cluster that starts brokers of an earlier release
+     */
+    ChaosRunExecutor(
+            ProcessCluster cluster,
+            Optional<ProcessCluster> earlier,
+            ClusterLinkProxies links,
+            HistoryFileTailer observer,
+            RunOptions orders,
+            PrintStream out) {
+        this.cluster = cluster;
+        this.earlier = earlier;
+        this.links = links;
+        this.observer = observer;
+        this.orders = orders;
+        this.scenario = orders.scenario;
+        this.out = out;
+        this.members = new ClusterMembers(cluster.nodes());
+    }
+
+    /** Executes the run, stops the cluster and returns the result. */
+    @SuppressWarnings("try") // The election monitor runs in the background until it is closed.
+    ChaosRunResult run() {
+        createTopics();
+        Set<ChaosConsumerGroup> groups = EnumSet.copyOf(scenario.groups());
+        Optional<NodeJsClientScripts> node = Optional.empty();
+        if (groups.contains(ChaosConsumerGroup.NODE_ORDERED) && NodeJsClientScripts.canRun(orders.home)) {
+            node = Optional.of(NodeJsClientScripts.install(orders.home));
+        } else if (groups.removeAll(Set.of(ChaosConsumerGroup.NODE_ORDERED, ChaosConsumerGroup.NODE_SIMPLE))) {
+            out.println("without the official client for Node.js: it needs Node.js, npm and the source tree");
+        }
+        ChaosClientProcesses.WorkloadConfig work = new ChaosClientProcesses.WorkloadConfig(
+                cluster.endpoints(),
+                orders.rate,
+                orders.seed,
+                scenario.sorts(),
+                groups,
+                scenario.ownClients(),
+                officialIsThere(),
+                node,
+                scenario.messageGroups(),
+                scenario.hasSlowConsumers());
+        if (!work.official()) {
+            out.println("without the official client: only a source tree has it");
+            groups.removeAll(Set.of(
+                    ChaosConsumerGroup.OFFICIAL,
+                    ChaosConsumerGroup.OFFICIAL_ORDERED,
+                    ChaosConsumerGroup.OFFICIAL_SIMPLE));
+        }
+        Optional<String> brokenOff = Optional.empty();
+        try (ArgosyClient client =
+                        ArgosyClient.builder().endpoints(cluster.endpoints()).build();
+                LeaderElectionMonitor elections = new LeaderElectionMonitor(cluster, members, observer.history());
+                FinalQueueReader reading = new FinalQueueReader(client, observer.history(), scenario.trims())) {
+            try (ChaosClientProcesses clients =
+                    new ChaosClientProcesses(cluster.folder().toAbsolutePath(), work, observer)) {
+                FaultInjectionContext arena = new FaultInjectionContext(
+                        cluster, members, links, clients, observer, client, new Random(orders.seed), groups);
+
+                if (clients.count() == 0) {
+                    throw new IllegalStateException("this scenario needs the official client");
+                }
+                awaitBegin(client, clients, groups);
+                strike(
+                        new ChaosFaultSchedule(scenario.strikes(cluster, earlier), orders.seed, scenario.isMixed()),
+                        arena);
+                scenario.last(cluster).ifPresent(strike -> strike(strike, arena));
+                clients.settle();
+                awaitDeliveries(groups, reading);
+                clients.requireAlive();
+            }
+            // All consumers have stopped, so the history now contains every delivery.
+            observer.catchUp();
+            reading.readNew();
+            reading.readDeadLetters();
+            if (!reading.results()) {
+                groups.remove(ChaosConsumerGroup.PROCESSING);
+            }
+            wrong = wrong.or(() -> difference(reading));
+        } catch (RuntimeException e) {
+            brokenOff = Optional.of(e instanceof IllegalStateException ? String.valueOf(e.getMessage()) : e.toString());
+            out.println("  broken off: " + brokenOff.get());
+        }
+        observer.catchUp();
+        ChaosHistoryChecker history = observer.history();
+        long ranSeconds = history.millis(System.nanoTime()) / 1000;
+        long committed = awaitCommitted();
+        cluster.stop();
+        String logs =
+                wrong.map(problem -> problem + "; ").orElse("") + LogComparison.of(cluster, members.get(), committed);
+        return new ChaosRunResult(
+                scenario,
+                orders.seed,
+                ranSeconds,
+                List.copyOf(struck),
+                history.finish(groups, brokenOff.isEmpty()),
+                history.anomalies(),
+                logs.startsWith(LogComparison.EQUAL),
+                logs,
+                brokenOff,
+                work.official());
+    }
+
+    /**
+     * Makes each replica the leader in turn and compares the queue contents it serves. Equal logs are not enough,
+     * because each replica builds its own queue index.
+     */
+    private Optional<String> difference(FinalQueueReader reading) {
+        int first = members.get().stream().filter(cluster::leads).findFirst().orElse(0);
+        Map<QueueRef, QueueDigest> served = reading.served(cluster.endpoints());
+        for (int replica : members.get()) {
+            if (replica != first) {
+                String number = Integer.toString(replica);
+                PollingWaiter.await(
+                        "replica " + replica + " takes over",
+                        () -> cluster.argosyResult("raft", "transfer", "--timeout", "30s", "--to", number)
+                                                .exitCode()
+                                        == 0
+                                || cluster.leads(replica));
+                for (Map.Entry<QueueRef, QueueDigest> queue :
+                        reading.served(cluster.endpoints()).entrySet()) {
+                    QueueDigest before = served.get(queue.getKey());
+                    // Each replica trims independently, so compare only queues that start at the same offset.
+                    if (before != null
+                            && before.begin() == queue.getValue().begin()
+                            && !before.equals(queue.getValue())) {
+                        return Optional.of("DIFFERENT: replica " + replica + " serves " + queue.getKey() + " as "
+                                + queue.getValue() + ", replica " + first + " as " + before);
+                    }
+                }
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** Waits until the clients are sending. A process's first connection takes seconds on a busy machine. */
+    private void awaitBegin(ArgosyClient client, ChaosClientProcesses clients, Set<ChaosConsumerGroup> groups) {
+        long beganNanos = System.nanoTime();
+        if (!PollingWaiter.waitUntil(START, () -> knows(client, ChaosTopic.MAIN))
+                || !PollingWaiter.waitUntil(START, () -> {
+                    clients.requireAlive();
+                    return observer.hasAcksSince(beganNanos, orders.rate / 5);
+                })) {
+            throw new IllegalStateException("the clients did not begin to send");
+        }
+        // Ignore a timeout here: consumer lag violates no guarantee.
+        boolean unused =
+                PollingWaiter.waitUntil(SHORT_DELIVERY, () -> awaited(groups) < NORMAL_LAG_SECONDS * orders.rate);
+    }
+
+    /** Waits until all replicas reach the highest commit index, and returns that index. */
+    private long awaitCommitted() {
+        long committed =
+                members.get().stream().mapToLong(cluster::committed).max().orElse(0);
+        boolean unused = PollingWaiter.waitUntil(
+                SHORT_DELIVERY,
+                () -> members.get().stream().allMatch(replica -> cluster.committed(replica) >= committed));
+        return committed;
+    }
+
+    private void createTopics() {
+        for (ChaosTopic topic : ChaosTopic.values()) {
+            List<String> words = new ArrayList<>(
+                    List.of("topic", "create", topic.title(), "--queues", Integer.toString(topic.queues())));
+            if (topic.isFifo() && scenario != ChaosScenario.S9) {
+                words.addAll(List.of("--type", "fifo"));
+            }
+            cluster.argosy(words.toArray(String[]::new));
+        }
+        if (scenario.groups().contains(ChaosConsumerGroup.PROCESSING)) {
+            cluster.argosy("topic", "create", ChaosConsumerGroup.RESULTS, "--queues", "2");
+        }
+        String attempts = Integer.toString(ChaosConsumerGroup.FEW_ATTEMPTS);
+        for (ChaosConsumerGroup group : List.of(ChaosConsumerGroup.REFUSING, ChaosConsumerGroup.STUCK)) {
+            if (scenario.groups().contains(group)) {
+                cluster.argosy("group", "create", group.title(), "--attempts", attempts, "--delays", "1s");
+            }
+        }
+    }
+
+    private static boolean knows(ArgosyClient client, ChaosTopic topic) {
+        try {
+            return client.queues(topic.title()).size() == topic.queues();
+        } catch (ArgosyException e) {
+            return false;
+        }
+    }
+
+    private static boolean officialIsThere() {
+        return ChaosRunExecutor.class
+                        .getClassLoader()
+                        .getResource("org/apache/rocketmq/client/apis/producer/Producer.class")
+                != null;
+    }
+
+    /** Waits for the outstanding deliveries. The final check reports those still missing after the timeout. */
+    private void awaitDeliveries(Set<ChaosConsumerGroup> groups, FinalQueueReader reading) {
+        Duration limit = orders.patient ? DELIVERY : SHORT_DELIVERY;
+        ChaosHistoryChecker history = observer.history();
+        boolean unused = awaitBacklog(groups, limit);
+        if (scenario.sorts().contains(ChaosMessageKind.HALF)) {
+            // Status checks resolve the transactions of producers that were killed.
+            boolean over = PollingWaiter.waitUntil(limit, () -> openTransactions() == 0);
+            if (!over && orders.patient) {
+                wrong = Optional.of("UNDECIDED transactions are left");
+            }
+        }
+        // Every message in the log must be delivered too, whatever outcome its producer saw.
+        reading.readNew();
+        unused = awaitBacklog(groups, limit)
+                && PollingWaiter.waitUntil(
+                        limit,
+                        () -> (history.failing() == 0 || reading.countDeadLetters() >= history.failing())
+                                && (!groups.contains(ChaosConsumerGroup.PROCESSING)
+                                        || reading.countResults() >= history.failing()));
+    }
+
+    /**
+     * Waits until no delivery is outstanding. Gives up if the backlog does not shrink by a tenth within {@code limit}.
+     */
+    private boolean awaitBacklog(Set<ChaosConsumerGroup> groups, Duration limit) {
+        long left = awaited(groups);
+        while (left > 0) {
+            long enough = left * 9 / 10;
+            if (!PollingWaiter.waitUntil(limit, () -> awaited(groups) <= enough)) {
+                return false;
+            }
+            left = awaited(groups);
+        }
+        return true;
+    }
+
+    private long awaited(Set<ChaosConsumerGroup> groups) {
+        observer.catchUp();
+        return observer.history().awaited(groups);
+    }
+
+    private long openTransactions() throws IOException {
+        return new ObjectMapper()
+                .readTree(cluster.argosy("txn", "list", "-o", "json"))
+                .get("items")
+                .size();
+    }
+
+    private void strike(ChaosFaultSchedule plan, FaultInjectionContext arena) {
+        long endNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(orders.seconds);
+        int each = plan.size();
+        while (System.nanoTime() - endNanos < 0 || struck.size() < each) {
+            ChaosFault strike = plan.next();
+            strike(strike, arena);
+            PollingWaiter.pause(plan.restMillis() + scenario.calmMillis());
+        }
+    }
+
+    private void strike(ChaosFault strike, FaultInjectionContext arena) {
+        int leader = arena.leader();
+        long beganNanos = System.nanoTime();
+        Optional<String> idle = Optional.empty();
+        long healedNanos;
+        try {
+            try {
+                strike.action().run(arena);
+            } catch (IneffectiveFaultException e) {
+                idle = Optional.of(String.valueOf(e.getMessage()));
+            }
+            healedNanos = System.nanoTime();
+            long fromNanos = healedNanos;
+            PollingWaiter.await("messages are acknowledged again", () -> {
+                arena.clients().requireAlive();
+                return observer.hasAcksSince(fromNanos, orders.rate / 20);
+            });
+            arena.members().forEach(arena::awaitReady);
+        } catch (RuntimeException e) {
+            struck.add(struck(strike, beganNanos, System.nanoTime(), false, idle));
+            throw new IllegalStateException(strike.name() + ": " + e.getMessage(), e);
+        }
+        observer.catchUp();
+        observer.history().faulty(beganNanos - IN_FLIGHT_NANOS, System.nanoTime() + IN_FLIGHT_NANOS);
+        InjectedFaultResult done = struck(strike, beganNanos, healedNanos, arena.leader() != leader, idle);
+        struck.add(done);
+        out.printf(
+                Locale.ROOT,
+                "  %3d  %5d s  %-72s longest gap %s  %,11d acknowledged%s%n",
+                struck.size(),
+                done.beginMillis() / 1000,
+                strike.name(),
+                ChaosTextReport.words(done.gapMillis()),
+                observer.acknowledged(),
+                idle.map(why -> "  NO EFFECT: " + why).orElse(""));
+    }
+
+    private InjectedFaultResult struck(
+            ChaosFault strike, long beganNanos, long healedNanos, boolean newLeader, Optional<String> idle) {
+        Map<ClientLibrary, Long> gaps = new EnumMap<>(ClientLibrary.class);
+        for (ClientLibrary library : ClientLibrary.values()) {
+            if (observer.acks(library).count() > 0) {
+                long gap = observer.acks(library).longestGapNanos(beganNanos, System.nanoTime());
+                gaps.put(library, TimeUnit.NANOSECONDS.toMillis(gap));
+            }
+        }
+        ChaosHistoryChecker history = observer.history();
+        return new InjectedFaultResult(
+                strike, history.millis(beganNanos), history.millis(healedNanos), gaps, newLeader, idle);
+    }
+}

@@ -1,0 +1,81 @@
+package io.argosy.chaos.run;
+
+import io.argosy.chaos.history.AnomalyCollector;
+import io.argosy.chaos.history.ChaosHistoryChecker;
+import io.argosy.chaos.run.HistoryFileTailer.ClientLibrary;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * The result of a chaos run.
+ *
+ * @param seconds the duration of the run
+ * @param logsEqual whether all replicas have the same log
+ * @param brokenOff the reason why the run was aborted, or empty if it completed
+ * @param official whether the RocketMQ gRPC client took part
+ */
+record ChaosRunResult(
+        ChaosScenario scenario,
+        long seed,
+        long seconds,
+        List<InjectedFaultResult> struck,
+        ChaosHistoryChecker.Totals totals,
+        AnomalyCollector anomalies,
+        boolean logsEqual,
+        String logs,
+        Optional<String> brokenOff,
+        boolean official) {
+
+    /** The write gap statistics for one fault and one client library, in milliseconds. */
+    record WriteGapStats(int count, long p50, long p99, long max) {}
+
+    boolean isGood() {
+        return brokenOff.isEmpty()
+                && logsEqual
+                && anomalies.isEmpty()
+                && struck.stream().allMatch(done -> done.idle().isEmpty());
+    }
+
+    long failovers() {
+        return struck.stream().filter(InjectedFaultResult::newLeader).count();
+    }
+
+    Map<ChaosFault.Kind, Integer> faults() {
+        Map<ChaosFault.Kind, Integer> faults = new EnumMap<>(ChaosFault.Kind.class);
+        struck.forEach(done -> faults.merge(done.strike().kind(), 1, Integer::sum));
+        return faults;
+    }
+
+    /** Returns the write gap statistics by fault name, in order of first occurrence. */
+    Map<String, Map<ClientLibrary, WriteGapStats>> gaps() {
+        Map<String, Map<ClientLibrary, List<Long>>> all = new LinkedHashMap<>();
+        for (InjectedFaultResult done : struck) {
+            Map<ClientLibrary, List<Long>> of =
+                    all.computeIfAbsent(done.strike().name(), first -> new EnumMap<>(ClientLibrary.class));
+            done.gapMillis()
+                    .forEach((library, gap) -> of.computeIfAbsent(library, first -> new ArrayList<>())
+                            .add(gap));
+        }
+        Map<String, Map<ClientLibrary, WriteGapStats>> result = new LinkedHashMap<>();
+        all.forEach((name, byLibrary) -> {
+            Map<ClientLibrary, WriteGapStats> of = new EnumMap<>(ClientLibrary.class);
+            byLibrary.forEach((library, millis) -> of.put(library, gaps(millis)));
+            result.put(name, of);
+        });
+        return result;
+    }
+
+    private static WriteGapStats gaps(List<Long> millis) {
+        List<Long> sorted = millis.stream().sorted().toList();
+        int count = sorted.size();
+        return new WriteGapStats(
+                count,
+                sorted.get((count - 1) / 2),
+                sorted.get((int) Math.ceil(count * 0.99) - 1),
+                sorted.get(count - 1));
+    }
+}

@@ -1,0 +1,254 @@
+package io.argosy.chaos.run;
+
+import io.argosy.chaos.ProcessCluster;
+import io.argosy.chaos.faulty.FaultyBroker;
+import io.argosy.chaos.history.ChaosConsumerGroup;
+import io.argosy.chaos.history.ChaosMessageKind;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/** The chaos scenarios, each of which defines a set of faults and a client workload. */
+enum ChaosScenario {
+    S1("smoke: the leader is killed, frozen and cut off, and all replicas are killed"),
+    S2("kills, pauses and partitions, of brokers and clients"),
+    S3("losses of power: of the leader, of two and of all machines"),
+    S4("disks that hang, fail, fill up, turn read-only or rot"),
+    S5("replicas come and go while others are dead or stand still, and the log is trimmed"),
+    S6("one replica stands still, the leader loses its power, and those two go on without the third"),
+    S7("transactions and delays while clients stand still and clocks jump"),
+    S8("all of S2, and disks, clocks and storms of transfers"),
+    S9("releases: up, back, and mixed"),
+    S10("the leader dies with entries of its own, and nothing new is sent"),
+    S11("how long nothing is acknowledged: kill, pause, partitions, a hung disk, a transfer"),
+    S12("beyond what can be tolerated: the group must refuse, and give no wrong answer"),
+    S13("message groups: consumers work long and die, messages are stuck, leaders die, a clock is wrong"),
+    S14("message groups with official clients alone, Java and Node.js, while leaders are killed");
+
+    /** Settings for small segments, so that there are sealed segments to corrupt. */
+    private static final Map<String, String> SMALL_FILES = Map.of("ARGOSY_RAFT_SEGMENT_SIZE", "1MiB");
+
+    /** Settings for a small log, so that it is trimmed and new replicas need a snapshot. */
+    private static final Map<String, String> SMALL_LOG =
+            Map.of("ARGOSY_RAFT_SEGMENT_SIZE", "1MiB", "ARGOSY_RAFT_MAX_BYTES", "64MiB");
+
+    private final String title;
+
+    ChaosScenario(String title) {
+        this.title = title;
+    }
+
+    /** Returns a human-readable description. */
+    String title() {
+        return title;
+    }
+
+    /** Returns whether a killed broker loses its unsynced writes, as in a power failure. */
+    private boolean losesUnsynced() {
+        return this == S3 || this == S6 || this == S10;
+    }
+
+    /** Returns whether the faults run in random order. In S9, a downgrade must follow an upgrade. */
+    boolean isMixed() {
+        return this != S9;
+    }
+
+    /** Returns the environment variables for the brokers. */
+    Map<String, String> environment() {
+        Map<String, String> environment = new HashMap<>(
+                switch (this) {
+                    case S4 -> SMALL_FILES;
+                    case S5 -> SMALL_LOG;
+                    default -> Map.<String, String>of();
+                });
+        if (this != S9) {
+            environment.putAll(FaultyBroker.environment());
+        }
+        // Brokers run for only minutes here, so the C2 compiler costs more CPU than it saves.
+        String options = "-XX:TieredStopAtLevel=1";
+        environment.put(
+                "ARGOSY_JAVA_OPTS", losesUnsynced() ? options + " -D" + FaultyBroker.FORGETFUL + "=true" : options);
+        return environment;
+    }
+
+    /** Returns whether the log can fill up, so that retention deletes the oldest messages. */
+    boolean trims() {
+        return this == S4 || this == S5 || this == S8;
+    }
+
+    /** Returns the message kinds to send. S9 uses only the kinds that the first release supports. */
+    Set<ChaosMessageKind> sorts() {
+        return switch (this) {
+            case S9, S11 -> EnumSet.of(ChaosMessageKind.ORDERED, ChaosMessageKind.PLAIN);
+            case S14 -> EnumSet.of(ChaosMessageKind.SEQUENCE);
+            default -> EnumSet.complementOf(EnumSet.of(ChaosMessageKind.PASSING));
+        };
+    }
+
+    Set<ChaosConsumerGroup> groups() {
+        return switch (this) {
+            case S9 -> EnumSet.of(ChaosConsumerGroup.SIMPLE, ChaosConsumerGroup.PUSHED, ChaosConsumerGroup.OFFICIAL);
+            case S11 -> EnumSet.of(ChaosConsumerGroup.SIMPLE);
+            case S14 ->
+                EnumSet.of(
+                        ChaosConsumerGroup.OFFICIAL_ORDERED,
+                        ChaosConsumerGroup.OFFICIAL_SIMPLE,
+                        ChaosConsumerGroup.NODE_ORDERED,
+                        ChaosConsumerGroup.NODE_SIMPLE);
+            default ->
+                EnumSet.complementOf(EnumSet.of(
+                        ChaosConsumerGroup.OFFICIAL_SIMPLE,
+                        ChaosConsumerGroup.NODE_ORDERED,
+                        ChaosConsumerGroup.NODE_SIMPLE));
+        };
+    }
+
+    /** Returns the number of processes that use the Argosy client. */
+    int ownClients() {
+        return switch (this) {
+            case S14 -> 0;
+            case S1 -> 1;
+            default -> 2;
+        };
+    }
+
+    /** Returns the number of message groups per producer. */
+    int messageGroups() {
+        return this == S14 ? 10_000 : 40;
+    }
+
+    /** Returns whether consumers process some FIFO messages for longer than most faults last. */
+    boolean hasSlowConsumers() {
+        return this == S2 || this == S8 || this == S13 || this == S14;
+    }
+
+    /** Returns the extra fault-free time between faults, which lets the broker confirm which deliveries arrived. */
+    long calmMillis() {
+        return this == S13 || this == S14 ? 8_000 : 0;
+    }
+
+    /**
+     * @param now a cluster handle that starts brokers of the current version
+     * @param earlier a cluster handle that starts brokers of the first release, if available
+     */
+    List<ChaosFault> strikes(ProcessCluster now, Optional<ProcessCluster> earlier) {
+        return switch (this) {
+            case S1 ->
+                List.of(
+                        BrokerProcessFaults.KILL_LEADER,
+                        NetworkFaults.ISOLATE_LEADER,
+                        BrokerProcessFaults.PAUSE_LEADER,
+                        BrokerProcessFaults.KILL_ALL);
+            case S2 ->
+                List.of(
+                        BrokerProcessFaults.KILL_LEADER,
+                        BrokerProcessFaults.KILL_FOLLOWER,
+                        BrokerProcessFaults.KILL_ALL,
+                        BrokerProcessFaults.PAUSE_LEADER,
+                        BrokerProcessFaults.HICCUPS,
+                        NetworkFaults.ISOLATE_LEADER,
+                        NetworkFaults.DEAF_LEADER,
+                        NetworkFaults.MUTE_LEADER,
+                        NetworkFaults.BRIDGE,
+                        NetworkFaults.RESET_CLIENTS,
+                        NetworkFaults.RESET_PEERS,
+                        NetworkFaults.REFUSE_CLIENTS,
+                        NetworkFaults.FAR_CLIENTS,
+                        NetworkFaults.NARROW_PEERS,
+                        NetworkFaults.HALF_OPEN,
+                        RaftGroupFaults.TRANSFER,
+                        ClientFaults.KILL_CLIENT,
+                        ClientFaults.PAUSE_CLIENT,
+                        new TopicLifecycleFaults().createAndDelete());
+            case S3 ->
+                List.of(
+                        BrokerProcessFaults.POWER_OF_LEADER,
+                        BrokerProcessFaults.POWER_OF_TWO,
+                        BrokerProcessFaults.POWER_OF_ALL);
+            case S4 ->
+                List.of(
+                        DiskAndClockFaults.HANG_DISK,
+                        DiskAndClockFaults.SLOW_DISK,
+                        DiskAndClockFaults.BROKEN_DISK,
+                        DiskAndClockFaults.BROKEN_DISK_OF_FOLLOWER,
+                        DiskAndClockFaults.READ_ONLY_DISK,
+                        DiskAndClockFaults.FULL_DISK,
+                        DiskAndClockFaults.FLIPPED_BITS,
+                        DiskAndClockFaults.FLIPPED_BITS_AT_REST);
+            case S5 ->
+                List.of(
+                        RaftGroupFaults.REPLACE_DEAD,
+                        RaftGroupFaults.REPLACE_LEADER,
+                        RaftGroupFaults.GROW_AND_SHRINK,
+                        BrokerProcessFaults.KILL_LEADER,
+                        BrokerProcessFaults.PAUSE_LEADER);
+            case S6 -> List.of(BrokerProcessFaults.SPLIT_BRAIN);
+            case S7 ->
+                List.of(
+                        ClientFaults.ZOMBIE,
+                        ClientFaults.KILL_CLIENT,
+                        DiskAndClockFaults.CLOCK_AHEAD,
+                        DiskAndClockFaults.CLOCK_BEHIND,
+                        BrokerProcessFaults.KILL_LEADER,
+                        NetworkFaults.DEAF_LEADER);
+            case S8 -> {
+                List<ChaosFault> all = new ArrayList<>(S2.strikes(now, earlier));
+                all.addAll(List.of(
+                        DiskAndClockFaults.HANG_DISK,
+                        DiskAndClockFaults.SLOW_DISK,
+                        DiskAndClockFaults.BROKEN_DISK,
+                        DiskAndClockFaults.FULL_DISK,
+                        DiskAndClockFaults.CLOCK_AHEAD,
+                        RaftGroupFaults.TRANSFER_STORM,
+                        ClientFaults.ZOMBIE));
+                yield all;
+            }
+            case S9 -> {
+                ProcessCluster first = earlier.orElseThrow(() -> new IllegalStateException(
+                        "the first release is not at hand: this scenario needs the source tree"));
+                yield List.of(
+                        RaftGroupFaults.rollingRestart("all replicas become today's release, one by one", now),
+                        RaftGroupFaults.killWhileMixed(first),
+                        RaftGroupFaults.rollingRestart("all replicas go back to the first release, one by one", first),
+                        RaftGroupFaults.killWhileMixed(now));
+            }
+            case S10 -> List.of(CompoundFaults.SILENCE);
+            case S11 ->
+                List.of(
+                        BrokerProcessFaults.KILL_LEADER,
+                        BrokerProcessFaults.PAUSE_LEADER,
+                        NetworkFaults.ISOLATE_LEADER,
+                        NetworkFaults.DEAF_LEADER,
+                        DiskAndClockFaults.HANG_DISK,
+                        RaftGroupFaults.TRANSFER);
+            case S12 ->
+                List.of(CompoundFaults.MAJORITY_FROZEN, CompoundFaults.MAJORITY_BROKEN, CompoundFaults.MAJORITY_WIPED);
+            case S14 -> List.of(BrokerProcessFaults.KILL_LEADER);
+            case S13 ->
+                List.of(
+                        BrokerProcessFaults.KILL_LEADER,
+                        PoisonMessageFaults.MOVED,
+                        BrokerProcessFaults.KILL_LEADER,
+                        PoisonMessageFaults.PUSHED,
+                        RaftGroupFaults.TRANSFER,
+                        ClientFaults.KILL_CLIENT,
+                        BrokerProcessFaults.KILL_LEADER,
+                        PoisonMessageFaults.RECEIVED,
+                        DiskAndClockFaults.CLOCK_OF_FOLLOWER);
+        };
+    }
+
+    /**
+     * Returns the step to run after all faults. S9 ends with an upgrade, because a first-release leader waits three
+     * hours before it repeats a lost delivery.
+     */
+    Optional<ChaosFault> last(ProcessCluster now) {
+        return this == S9
+                ? Optional.of(RaftGroupFaults.rollingRestart("in the end all replicas are today's release", now))
+                : Optional.empty();
+    }
+}

@@ -1,0 +1,102 @@
+package io.argosy.chaos.run;
+
+import io.argosy.chaos.history.AnomalyCollector;
+import io.argosy.chaos.history.ChaosHistoryChecker;
+import io.argosy.chaos.history.GuaranteeViolation;
+import io.argosy.chaos.run.HistoryFileTailer.ClientLibrary;
+import java.io.PrintStream;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.stream.Collectors;
+
+/** Prints the summary at the end of a chaos run. */
+final class ChaosTextReport {
+
+    private final PrintStream out;
+
+    ChaosTextReport(PrintStream out) {
+        this.out = out;
+    }
+
+    void print(ChaosRunResult outcome, Map<Long, List<String>> evidence) {
+        ChaosHistoryChecker.Totals totals = outcome.totals();
+        printf(
+                "%n  sent %,d: acknowledged %,d, failed or taken back %,d, unknown %,d of which stored %,d%n",
+                totals.sent(), totals.stored(), totals.failed(), totals.unknown(), totals.unknownButStored());
+        printf(
+                "  delivered %,d, %,d of them again; %,d message groups; %,d new leaders%n",
+                totals.delivered(), totals.again(), totals.messageGroups(), outcome.failovers());
+        printf("  replicas: %s%n%n", outcome.logs());
+        printGaps(outcome);
+        for (GuaranteeViolation kind : GuaranteeViolation.values()) {
+            long count = outcome.anomalies().count(kind);
+            if (count > 0) {
+                printf("  %-15s %,8d  %s%n", words(kind), count, kind.meaning());
+            }
+        }
+        for (AnomalyCollector.Example example : outcome.anomalies().examples()) {
+            printf("  %s: %s%s%n", words(example.kind()), example.what(), around(outcome, example));
+            evidence.getOrDefault(example.id(), List.of()).forEach(line -> out.println("      " + line));
+        }
+        outcome.brokenOff().ifPresent(why -> out.println("  broken off: " + why));
+        if (!outcome.official()) {
+            out.println("  the official client took no part: only a source tree has it");
+        }
+        printf(
+                "%n%s: %d faults in %d s, seed %d, %s%n",
+                outcome.isGood() ? "PASSED" : "FAILED",
+                outcome.struck().size(),
+                outcome.seconds(),
+                outcome.seed(),
+                outcome.anomalies().isEmpty() ? "no promise broken" : "promises broken");
+    }
+
+    private void printGaps(ChaosRunResult outcome) {
+        printf(
+                "  %-72s %-9s %5s %7s %7s %7s%n",
+                "longest time without an acknowledgement, ms", "client", "times", "p50", "p99", "max");
+        outcome.gaps()
+                .forEach((name, byLibrary) -> byLibrary.forEach((library, gaps) -> printf(
+                        "  %-72s %-9s %5d %7d %7d %7d%n",
+                        name,
+                        library.name().toLowerCase(Locale.ROOT),
+                        gaps.count(),
+                        gaps.p50(),
+                        gaps.p99(),
+                        gaps.max())));
+        out.println();
+    }
+
+    static String words(GuaranteeViolation kind) {
+        return kind.name().toLowerCase(Locale.ROOT).replace('_', ' ');
+    }
+
+    static String words(Map<ClientLibrary, Long> gaps) {
+        return gaps.entrySet().stream()
+                .map(gap -> String.format(
+                        Locale.ROOT, "%s %,6d ms", gap.getKey().name().toLowerCase(Locale.ROOT), gap.getValue()))
+                .collect(Collectors.joining(", "));
+    }
+
+    /** Describes the most recent fault that started before an anomaly. */
+    static String around(ChaosRunResult outcome, AnomalyCollector.Example example) {
+        if (example.atMillis() <= 0) {
+            return "";
+        }
+        return outcome.struck().stream()
+                .filter(done -> done.beginMillis() <= example.atMillis())
+                .reduce((earlier, later) -> later)
+                .map(done -> String.format(
+                        Locale.ROOT,
+                        " (%,d ms after the begin of: %s)",
+                        example.atMillis() - done.beginMillis(),
+                        done.strike().name()))
+                .orElse("");
+    }
+
+    @SuppressWarnings("AnnotateFormatMethod") // The annotation is not a dependency of this module.
+    private void printf(String format, Object... arguments) {
+        out.printf(Locale.ROOT, format, arguments);
+    }
+}

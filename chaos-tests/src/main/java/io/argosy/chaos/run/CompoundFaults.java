@@ -1,0 +1,139 @@
+package io.argosy.chaos.run;
+
+import io.argosy.chaos.PollingWaiter;
+import io.argosy.chaos.RunDirectories;
+import io.argosy.chaos.faulty.FaultControlFile;
+import io.argosy.chaos.link.FaultProxy.Direction;
+import io.argosy.chaos.run.ChaosFault.Kind;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/** Combinations of faults that have exposed bugs in other systems. */
+final class CompoundFaults {
+
+    /** The failover timeout, which is longer than an election takes on a busy machine. */
+    private static final Duration FAILOVER = Duration.ofSeconds(10);
+
+    /** The redelivery timeout. Deliveries that were lost with the leader's connections are repeated after 30 s. */
+    private static final Duration AGAIN = Duration.ofSeconds(60);
+
+    private static final long UNCOMMITTED_MILLIS = 300;
+
+    /**
+     * Kills a leader that has unreplicated entries, and pauses all producers. Acknowledged messages must be delivered
+     * even though nothing new is sent.
+     */
+    static final ChaosFault SILENCE =
+            new ChaosFault("the leader dies with entries of its own, and nothing is sent", Kind.KILL, arena -> {
+                int leader = arena.leader();
+                List<Direction> ways = arena.links().fromReplica(leader);
+                ways.forEach(Direction::hold);
+                PollingWaiter.pause(UNCOMMITTED_MILLIS);
+                arena.clients().setPaused(true);
+                try {
+                    arena.cluster().kill(leader);
+                    // Reset the connections to discard the blocked bytes.
+                    int unused = arena.links().resetPeers();
+                    ways.forEach(Direction::heal);
+                    if (!PollingWaiter.waitUntil(
+                            FAILOVER, () -> arena.findLeader().isPresent())) {
+                        throw new IllegalStateException("no new leader within " + FAILOVER.toSeconds() + " s");
+                    }
+                    HistoryFileTailer observer = arena.observer();
+                    if (!PollingWaiter.waitUntil(AGAIN, () -> {
+                        observer.catchUp();
+                        return observer.history().awaited(arena.groups()) == 0;
+                    })) {
+                        throw new IllegalStateException("without new messages the old ones are not delivered: "
+                                + observer.history().awaited(arena.groups()) + " are missing");
+                    }
+                } finally {
+                    arena.clients().setPaused(false);
+                }
+                arena.cluster().restart(leader);
+            });
+
+    /** Empties the disks of a majority. The Raft group must not accept writes without its earlier data. */
+    static final ChaosFault MAJORITY_WIPED =
+            new ChaosFault("two of three disks are empty after a loss of power", Kind.BEYOND, arena -> {
+                List<Integer> lost = arena.followers(arena.leader());
+                arena.cluster().script("kill", "all");
+                lost.forEach(replica -> move(arena.cluster().replicaFolder(replica), "", ".aside"));
+                // Start the replicas in the background: they never become ready, so the script blocks.
+                List<CompletableFuture<?>> starts = new ArrayList<>();
+                for (int replica : arena.members()) {
+                    starts.add(CompletableFuture.supplyAsync(
+                            () -> arena.cluster().scriptResult("restart", Integer.toString(replica))));
+                }
+                for (int replica : arena.members()) {
+                    PollingWaiter.await(
+                            "replica " + replica + " lives",
+                            () -> arena.cluster().isAlive(replica));
+                }
+                requireNoAcks(arena);
+                arena.cluster().script("kill", "all");
+                starts.forEach(CompletableFuture::join);
+                for (int replica : lost) {
+                    RunDirectories.delete(
+                            arena.cluster().replicaFolder(replica).resolveSibling("broker-" + replica + ".empty"));
+                    move(arena.cluster().replicaFolder(replica), "", ".empty");
+                    move(arena.cluster().replicaFolder(replica), ".aside", "");
+                }
+                arena.cluster().script("restart", "all");
+            });
+
+    static final ChaosFault MAJORITY_FROZEN = new ChaosFault("both followers stand still", Kind.BEYOND, arena -> {
+        List<Integer> followers = arena.followers(arena.leader());
+        followers.forEach(arena.cluster()::pause);
+        try {
+            requireNoAcks(arena);
+        } finally {
+            followers.forEach(arena.cluster()::resume);
+        }
+    });
+
+    static final ChaosFault MAJORITY_BROKEN = new ChaosFault("fsync fails on both followers", Kind.BEYOND, arena -> {
+        List<Integer> followers = arena.followers(arena.leader());
+        followers.forEach(replica -> arena.faultControl(replica).begin(FaultControlFile.FaultKind.ERROR));
+        try {
+            requireNoAcks(arena);
+        } finally {
+            followers.forEach(replica -> arena.faultControl(replica).end());
+        }
+        followers.forEach(arena.cluster()::restart);
+    });
+
+    private CompoundFaults() {}
+
+    /**
+     * Checks that no message sent after the loss of the majority is acknowledged. Earlier sends may still be
+     * acknowledged.
+     */
+    private static void requireNoAcks(FaultInjectionContext arena) {
+        long beganMillis = arena.observer().history().millis(System.nanoTime());
+        PollingWaiter.pause(1_000);
+        arena.sustainFault();
+        arena.observer().catchUp();
+        long sentMillis = arena.observer().newestSendAcknowledged();
+        if (sentMillis > beganMillis) {
+            throw new IllegalStateException("a message that was sent " + (sentMillis - beganMillis)
+                    + " ms after the majority was gone was acknowledged");
+        }
+    }
+
+    private static void move(Path folder, String from, String to) {
+        try {
+            Files.move(
+                    folder.resolveSibling(folder.getFileName() + from),
+                    folder.resolveSibling(folder.getFileName() + to));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+}

@@ -1,0 +1,191 @@
+package io.argosy.chaos.run;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.argosy.chaos.PollingWaiter;
+import io.argosy.chaos.faulty.FaultControlFile;
+import io.argosy.chaos.run.ChaosFault.Kind;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Faults of a broker's disk or clock. */
+final class DiskAndClockFaults {
+
+    private static final long SLOW_MILLIS = 50;
+    private static final long HOUR_MILLIS = 3_600_000;
+
+    /** The duration of a clock fault. It must exceed the 30 s during which replicas ignore a clock jump. */
+    private static final long WRONG_MILLIS = 35_000;
+
+    /** The file position to corrupt, which is after the segment header and within the first entries. */
+    private static final long FIRST_ENTRIES = 20_000;
+
+    static final ChaosFault HANG_DISK = new ChaosFault("no fsync returns on the leader", Kind.DISK, arena -> {
+        int leader = arena.leader();
+        inject(arena, leader, FaultControlFile.FaultKind.HANG, 0, () -> arena.requireDeposed(leader));
+    });
+
+    static final ChaosFault SLOW_DISK = new ChaosFault(
+            "each fsync on the leader takes 50 ms longer",
+            Kind.DISK,
+            arena -> inject(arena, arena.leader(), FaultControlFile.FaultKind.SLOW, SLOW_MILLIS, () -> {}));
+
+    static final ChaosFault BROKEN_DISK = new ChaosFault(
+            "fsync fails on the leader",
+            Kind.DISK,
+            arena -> breakDisk(arena, arena.leader(), FaultControlFile.FaultKind.ERROR));
+
+    static final ChaosFault BROKEN_DISK_OF_FOLLOWER = new ChaosFault(
+            "fsync fails on a follower",
+            Kind.DISK,
+            arena -> breakDisk(arena, arena.follower(), FaultControlFile.FaultKind.ERROR));
+
+    static final ChaosFault READ_ONLY_DISK = new ChaosFault(
+            "the leader's disk turns read-only",
+            Kind.DISK,
+            arena -> breakDisk(arena, arena.leader(), FaultControlFile.FaultKind.READ_ONLY));
+
+    /** Fills the leader's disk. The leader must transfer leadership to a replica with free space and keep running. */
+    static final ChaosFault FULL_DISK = new ChaosFault("the leader's disk is full", Kind.DISK, arena -> {
+        int leader = arena.leader();
+        Runnable awaitElection = () -> PollingWaiter.await(
+                "another replica leads", () -> !arena.cluster().leads(leader));
+        inject(arena, leader, FaultControlFile.FaultKind.FULL, 0, awaitElection);
+        arena.awaitReady(leader);
+    });
+
+    static final ChaosFault CLOCK_AHEAD =
+            new ChaosFault("the leader's clock is an hour ahead", Kind.CLOCK, arena -> shiftClock(arena, HOUR_MILLIS));
+
+    /** Shifts a follower's clock and kills the leader. Either of the two remaining replicas may be elected. */
+    static final ChaosFault CLOCK_OF_FOLLOWER =
+            new ChaosFault("a follower's clock is a day ahead, and the leader dies", Kind.CLOCK, arena -> {
+                int leader = arena.leader();
+                int follower = arena.followers(leader).get(0);
+                inject(arena, follower, FaultControlFile.FaultKind.CLOCK, 24 * HOUR_MILLIS, () -> {
+                    arena.cluster().kill(leader);
+                    PollingWaiter.pause(WRONG_MILLIS);
+                    arena.cluster().restart(leader);
+                });
+            });
+
+    static final ChaosFault CLOCK_BEHIND = new ChaosFault(
+            "the leader's clock is an hour behind", Kind.CLOCK, arena -> shiftClock(arena, -HOUR_MILLIS));
+
+    static final ChaosFault FLIPPED_BITS =
+            new ChaosFault("bits flip in the log of a running follower", Kind.DAMAGE, arena -> {
+                int follower = arena.follower();
+                List<Path> sealed = sealed(arena, follower);
+                flip(sealed.get(0));
+                flip(sealed.get(sealed.size() - 1));
+                JsonNode found = scrub(arena, follower);
+                if (found.get("damaged").asLong() == 0) {
+                    throw new IneffectiveFaultException("the scrub found no damage");
+                }
+                if (found.get("repaired").asLong() != found.get("damaged").asLong()) {
+                    throw new IllegalStateException("damage is not repaired: " + found);
+                }
+            });
+
+    static final ChaosFault FLIPPED_BITS_AT_REST =
+            new ChaosFault("bits flip in the log of a killed leader", Kind.DAMAGE, arena -> {
+                int leader = arena.leader();
+                arena.cluster().kill(leader);
+                flip(sealed(arena, leader).get(0));
+                arena.cluster().restart(leader);
+            });
+
+    private DiskAndClockFaults() {}
+
+    private static void inject(
+            FaultInjectionContext arena,
+            int replica,
+            FaultControlFile.FaultKind kind,
+            long millis,
+            Runnable meanwhile) {
+        FaultControlFile trouble = arena.faultControl(replica);
+        trouble.begin(kind, millis);
+        boolean felt;
+        try {
+            arena.sustainFault();
+            meanwhile.run();
+        } finally {
+            felt = trouble.end();
+        }
+        if (!felt) {
+            throw new IneffectiveFaultException("replica " + replica + " did not touch its disk or clock");
+        }
+    }
+
+    /** Injects a disk failure, waits for the replica to stop itself, and restarts it. */
+    private static void breakDisk(FaultInjectionContext arena, int replica, FaultControlFile.FaultKind kind) {
+        FaultControlFile trouble = arena.faultControl(replica);
+        trouble.begin(kind);
+        try {
+            PollingWaiter.await(
+                    "replica " + replica + " stops",
+                    () -> arena.cluster().scriptResult("status").output().contains("broker-" + replica + ": down"));
+        } finally {
+            trouble.end();
+        }
+        arena.cluster().restart(replica);
+    }
+
+    private static void shiftClock(FaultInjectionContext arena, long millis) {
+        inject(
+                arena,
+                arena.leader(),
+                FaultControlFile.FaultKind.CLOCK,
+                millis,
+                () -> PollingWaiter.pause(WRONG_MILLIS));
+    }
+
+    private static List<Path> sealed(FaultInjectionContext arena, int replica) {
+        PollingWaiter.await(
+                "the log of replica " + replica + " has a second file",
+                () -> log(arena, replica).size() > 1);
+        List<Path> log = log(arena, replica);
+        return log.subList(0, log.size() - 1);
+    }
+
+    private static List<Path> log(FaultInjectionContext arena, int replica) {
+        try (Stream<Path> files = Files.list(arena.cluster().replicaFolder(replica))) {
+            return files.filter(file -> file.getFileName().toString().matches("\\d{20}\\.log"))
+                    .sorted()
+                    .toList();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static void flip(Path file) {
+        try (RandomAccessFile bytes = new RandomAccessFile(file.toFile(), "rw")) {
+            bytes.seek(FIRST_ENTRIES);
+            int before = bytes.read();
+            bytes.seek(FIRST_ENTRIES);
+            bytes.write(before ^ 0x10);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static JsonNode scrub(FaultInjectionContext arena, int replica) {
+        String printed = arena.cluster()
+                .argosyResult("raft", "scrub", "--replica", Integer.toString(replica), "--rate", "1000", "-o", "json")
+                .output();
+        try {
+            // Skip the progress text that precedes the JSON.
+            return new ObjectMapper()
+                    .readTree(printed.substring(printed.indexOf('{')))
+                    .get("replicas")
+                    .get(0);
+        } catch (IOException e) {
+            throw new IllegalStateException(printed, e);
+        }
+    }
+}

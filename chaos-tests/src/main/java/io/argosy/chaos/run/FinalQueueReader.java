@@ -1,0 +1,186 @@
+package io.argosy.chaos.run;
+
+import io.argosy.chaos.history.ChaosConsumerGroup;
+import io.argosy.chaos.history.ChaosHistoryChecker;
+import io.argosy.chaos.history.ChaosTopic;
+import io.argosy.chaos.history.HistoryEvent;
+import io.argosy.chaos.history.TestMessageBody;
+import io.argosy.client.ArgosyClient;
+import io.argosy.client.ArgosyException;
+import io.argosy.client.PullConsumer;
+import io.argosy.client.QueueRef;
+import io.argosy.client.ReceivedMessage;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.function.Consumer;
+import java.util.function.LongFunction;
+
+/** Reads the contents of all queues at the end of a run and adds them to the history. */
+final class FinalQueueReader implements AutoCloseable {
+
+    private static final Duration POLL = Duration.ofSeconds(5);
+
+    /** How long a read may make no progress before the end of a queue. */
+    private static final long STUCK_NANOS = Duration.ofMinutes(2).toNanos();
+
+    private static final String DLQ_PREFIX = "%DLQ%";
+
+    private final ArgosyClient client;
+    private final ChaosHistoryChecker history;
+    private final boolean trims;
+    private final PullConsumer reader;
+    /** The next offset to read in each queue. */
+    private final Map<QueueRef, Long> positions = new HashMap<>();
+
+    /**
+     * @param trims whether retention may have deleted messages; if false, messages missing from the start of a queue
+     *     count as lost
+     */
+    FinalQueueReader(ArgosyClient client, ChaosHistoryChecker history, boolean trims) {
+        this.client = client;
+        this.history = history;
+        this.trims = trims;
+        this.reader = client.pullConsumer("chaos-checker").build();
+    }
+
+    /** Reads all queues of the permanent topics, continuing where the previous call stopped. */
+    void readNew() {
+        for (ChaosTopic topic : ChaosTopic.values()) {
+            for (QueueRef queue : client.queues(topic.title())) {
+                int place = topic.place(queue.queueId());
+                Long next = positions.get(queue);
+                if (next == null) {
+                    next = reader.beginningOffset(queue);
+                    history.begins(place, trims ? next : 0);
+                }
+                positions.put(queue, toEnd(reader, queue, next, found(place, history)));
+            }
+        }
+    }
+
+    /**
+     * The offset range and content hash of a queue as served by the current leader. All replicas must serve the same.
+     */
+    record QueueDigest(long begin, long end, long hash) {}
+
+    /** Hashes all queues of the permanent topics, up to the offsets that {@link #readNew} reached. */
+    Map<QueueRef, QueueDigest> served(String endpoints) {
+        Map<QueueRef, QueueDigest> served = new HashMap<>();
+        // Use a new client, because an existing one would keep reading from the previous leader for a few seconds.
+        try (ArgosyClient fresh = ArgosyClient.builder().endpoints(endpoints).build();
+                PullConsumer own = fresh.pullConsumer("chaos-checker").build()) {
+            positions.forEach((queue, end) -> {
+                long begin = own.beginningOffset(queue);
+                long[] hash = new long[1];
+                long last = toEnd(own, queue, begin, message -> {
+                    if (message.queueOffset() < end) {
+                        hash[0] = 31 * (31 * hash[0] + message.queueOffset()) + Arrays.hashCode(message.body());
+                    }
+                });
+                served.put(queue, new QueueDigest(begin, Math.min(last, end), hash[0]));
+            });
+        }
+        return served;
+    }
+
+    /** Returns a callback that records each message as found in the given queue. */
+    static Consumer<ReceivedMessage> found(int place, ChaosHistoryChecker history) {
+        return message -> {
+            OptionalLong id = TestMessageBody.id(message.body());
+            history.add(
+                    id.isPresent()
+                            ? HistoryEvent.found(place, message.queueOffset(), id.getAsLong())
+                            : HistoryEvent.corrupt(place, message.queueOffset()));
+        };
+    }
+
+    /** Reads a queue at least to the end offset it had when the call started, and returns the offset reached. */
+    static long toEnd(PullConsumer reader, QueueRef queue, long from, Consumer<ReceivedMessage> target) {
+        long end = reader.endOffset(queue);
+        long readNanos = System.nanoTime();
+        reader.assign(queue, from);
+        try {
+            while (reader.position(queue) < end) {
+                List<ReceivedMessage> messages = reader.poll(POLL);
+                messages.forEach(target);
+                if (!messages.isEmpty()) {
+                    readNanos = System.nanoTime();
+                } else if (System.nanoTime() - readNanos > STUCK_NANOS) {
+                    throw new IllegalStateException("queue " + queue + " ends at " + end + " and cannot be read beyond "
+                            + reader.position(queue));
+                }
+            }
+            return reader.position(queue);
+        } finally {
+            reader.unassign(queue);
+        }
+    }
+
+    /** Returns the number of result messages that {@link ChaosConsumerGroup#PROCESSING} has sent. */
+    long countResults() {
+        return queuesOf(ChaosConsumerGroup.RESULTS).stream()
+                .mapToLong(reader::endOffset)
+                .sum();
+    }
+
+    /** Adds all result messages to the history. Call this only once. Returns false if retention has deleted some. */
+    boolean results() {
+        boolean whole = true;
+        for (QueueRef queue : queuesOf(ChaosConsumerGroup.RESULTS)) {
+            long begin = reader.beginningOffset(queue);
+            whole &= begin == 0;
+            addFacts(
+                    queue,
+                    begin,
+                    id -> HistoryEvent.delivered(
+                            ChaosConsumerGroup.PROCESSING, id, 0, System.nanoTime(), System.currentTimeMillis()));
+        }
+        return whole;
+    }
+
+    /** Returns the queues of a topic, or an empty list if the topic has not been created yet. */
+    private List<QueueRef> queuesOf(String topic) {
+        try {
+            List<QueueRef> queues = client.queues(topic);
+            // A topic that would be auto-created has a route but no offsets, so this call throws for it.
+            long unused = reader.beginningOffset(queues.get(0));
+            return queues;
+        } catch (ArgosyException.Refused unknown) {
+            return List.of();
+        }
+    }
+
+    /** Returns the number of dead-letter messages of {@link ChaosConsumerGroup#REFUSING}. */
+    long countDeadLetters() {
+        return queuesOf(DLQ_PREFIX + ChaosConsumerGroup.REFUSING.title()).stream()
+                .mapToLong(reader::endOffset)
+                .sum();
+    }
+
+    /** Adds all dead-letter messages to the history. Call this only once. */
+    void readDeadLetters() {
+        for (ChaosConsumerGroup group : ChaosConsumerGroup.values()) {
+            for (QueueRef queue : queuesOf(DLQ_PREFIX + group.title())) {
+                addFacts(queue, reader.beginningOffset(queue), id -> HistoryEvent.deadLettered(group, id));
+            }
+        }
+    }
+
+    /** Reads the queue to its end, and adds a fact to the history for each intact message. */
+    private void addFacts(QueueRef queue, long from, LongFunction<HistoryEvent> fact) {
+        toEnd(
+                reader,
+                queue,
+                from,
+                message -> TestMessageBody.id(message.body()).ifPresent(id -> history.add(fact.apply(id))));
+    }
+
+    @Override
+    public void close() {
+        reader.close();
+    }
+}

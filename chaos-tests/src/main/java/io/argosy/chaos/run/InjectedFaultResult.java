@@ -1,0 +1,19 @@
+package io.argosy.chaos.run;
+
+import io.argosy.chaos.run.HistoryFileTailer.ClientLibrary;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * The record of a completed fault. Times are milliseconds since the start of the run.
+ *
+ * @param gapMillis the longest time without an acknowledgement until the cluster recovered, by client library
+ * @param idle the reason why the fault had no effect, or empty if it had an effect
+ */
+record InjectedFaultResult(
+        ChaosFault strike,
+        long beginMillis,
+        long endMillis,
+        Map<ClientLibrary, Long> gapMillis,
+        boolean newLeader,
+        Optional<String> idle) {}

@@ -1,0 +1,172 @@
+package io.argosy.chaos.run;
+
+import io.argosy.chaos.PollingWaiter;
+import io.argosy.chaos.history.ChaosConsumerGroup;
+import io.argosy.chaos.history.ChaosHistoryChecker;
+import io.argosy.chaos.history.ChaosMessageKind;
+import io.argosy.chaos.history.ChaosTopic;
+import io.argosy.chaos.history.HistoryEvent;
+import io.argosy.chaos.history.TestMessageBody;
+import io.argosy.chaos.load.StuckMain;
+import io.argosy.chaos.load.StuckMain.ConsumerType;
+import io.argosy.chaos.run.ChaosFault.Kind;
+import io.argosy.chaos.run.HistoryFileTailer.ClientLibrary;
+import io.argosy.client.Message;
+import io.argosy.client.Producer;
+import io.argosy.client.PullConsumer;
+import io.argosy.client.QueueRef;
+import io.argosy.client.ReceivedMessage;
+import io.argosy.client.SendReceipt;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Faults in which a poison message blocks its message group. The messages behind it must eventually be delivered and
+ * must not be dead-lettered. The final check reports any that are missing.
+ */
+final class PoisonMessageFaults {
+
+    private static final int WAITING = 10;
+    private static final int DEATHS_MAX = 8;
+
+    /**
+     * The timeout for the message group to resume. The broker drops a dead consumer after 12 s and retries after 1 s.
+     */
+    private static final Duration RESUME_TIMEOUT = Duration.ofSeconds(60);
+
+    static final ChaosFault MOVED =
+            new ChaosFault("an operator moves a message that a consumer never gets done with", Kind.CLIENT, arena -> {
+                BlockedGroup line = send(arena);
+                try (ConsumerProcess consumer = new ConsumerProcess(arena, line, ConsumerType.PUSH, false)) {
+                    PollingWaiter.await("the consumer has the message", () -> arena.wasDelivered(line.stuck));
+                    // Record the delivery as failed, because the move revokes it.
+                    HistoryEvent failed = HistoryEvent.failed(ChaosConsumerGroup.STUCK, line.stuck, System.nanoTime());
+                    arena.observer().history().add(failed.by(consumer.number));
+                    ReceivedMessage message = find(arena, line.stuck);
+                    String queue = Integer.toString(message.queue().queueId());
+                    String offset = Long.toString(message.queueOffset());
+                    arena.cluster()
+                            .argosy(
+                                    "dlq",
+                                    "move",
+                                    ChaosConsumerGroup.STUCK.title(),
+                                    ChaosTopic.STUCK.title(),
+                                    queue,
+                                    offset);
+                    boolean unusedToo = PollingWaiter.waitUntil(RESUME_TIMEOUT, () -> line.wasReleased(arena));
+                }
+            });
+
+    static final ChaosFault PUSHED = new ChaosFault(
+            "a message ends each push consumer that works on it",
+            Kind.CLIENT,
+            arena -> die(arena, arena.clients().hasOfficial() ? ConsumerType.OFFICIAL : ConsumerType.PUSH));
+
+    static final ChaosFault RECEIVED = new ChaosFault(
+            "a message ends each simple consumer that works on it",
+            Kind.CLIENT,
+            arena -> die(arena, ConsumerType.SIMPLE));
+
+    private PoisonMessageFaults() {}
+
+    /** The IDs of a poison message and of the messages behind it in its message group. */
+    private record BlockedGroup(long stuck, List<Long> waiting) {
+        boolean wasReleased(FaultInjectionContext arena) {
+            return waiting.stream().allMatch(arena::wasDelivered);
+        }
+    }
+
+    /**
+     * Finds a message's queue and offset by scanning, because the send receipt of a FIFO message does not name the
+     * queue.
+     */
+    private static ReceivedMessage find(FaultInjectionContext arena, long id) {
+        List<ReceivedMessage> found = new ArrayList<>();
+        try (PullConsumer reader = arena.client().pullConsumer("chaos-checker").build()) {
+            for (QueueRef queue :
+                    arena.client().queues(ChaosConsumerGroup.STUCK.topic().title())) {
+                long unused = FinalQueueReader.toEnd(reader, queue, reader.beginningOffset(queue), message -> {
+                    if (TestMessageBody.id(message.body()).equals(OptionalLong.of(id))) {
+                        found.add(message);
+                    }
+                });
+            }
+        }
+        return found.get(0);
+    }
+
+    private static BlockedGroup send(FaultInjectionContext arena) {
+        long producer = arena.clients().newNumber();
+        long stuck = producer << 32;
+        List<Long> waiting = new ArrayList<>();
+        try (Producer sending = arena.client().producer().build()) {
+            send(arena, sending, stuck, ChaosMessageKind.STUCK);
+            for (long id = stuck + 1; id <= stuck + WAITING; id++) {
+                send(arena, sending, id, ChaosMessageKind.WAITING);
+                waiting.add(id);
+            }
+            return new BlockedGroup(stuck, waiting);
+        }
+    }
+
+    private static void send(FaultInjectionContext arena, Producer producer, long id, ChaosMessageKind sort) {
+        ChaosHistoryChecker history = arena.observer().history();
+        history.add(HistoryEvent.sent(id, sort, 0, System.nanoTime(), 0));
+        SendReceipt unused =
+                producer.send(Message.builder(ChaosConsumerGroup.STUCK.topic().title(), TestMessageBody.of(id, 100))
+                        .messageGroup("stuck-" + (id >>> 32))
+                        .build());
+        history.add(HistoryEvent.stored(id, System.nanoTime()));
+    }
+
+    private static void die(FaultInjectionContext arena, ConsumerType way) {
+        BlockedGroup line = send(arena);
+        for (int i = 0; i < DEATHS_MAX && !line.wasReleased(arena); i++) {
+            try (ConsumerProcess consumer = new ConsumerProcess(arena, line, way, true)) {
+                boolean unused = PollingWaiter.waitUntil(
+                        RESUME_TIMEOUT, () -> !consumer.process.isAlive() || line.wasReleased(arena));
+            }
+        }
+    }
+
+    /** A consumer process that runs for the duration of the fault. */
+    private static final class ConsumerProcess implements AutoCloseable {
+
+        private final FaultInjectionContext arena;
+        private final int number;
+        private final Process process;
+
+        ConsumerProcess(FaultInjectionContext arena, BlockedGroup line, ConsumerType way, boolean dies) {
+            this.arena = arena;
+            this.number = arena.clients().newNumber();
+            List<String> options =
+                    new ArrayList<>(List.of("--stuck", Long.toString(line.stuck), "--way", way.toString()));
+            if (dies) {
+                options.add("--dies");
+            }
+            ClientLibrary library = way == ConsumerType.OFFICIAL ? ClientLibrary.OFFICIAL : ClientLibrary.ARGOSY;
+            this.process = arena.clients().start(StuckMain.class, library, number, options);
+        }
+
+        @Override
+        public void close() {
+            try {
+                process.getOutputStream().close();
+                if (!process.waitFor(10, TimeUnit.SECONDS)) {
+                    process.destroyForcibly().waitFor();
+                }
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            } catch (InterruptedException e) {
+                process.destroyForcibly();
+                Thread.currentThread().interrupt();
+            }
+            arena.observer().history().clientDied(number, System.nanoTime());
+        }
+    }
+}

@@ -1,0 +1,62 @@
+package io.argosy.chaos.run;
+
+import io.argosy.chaos.history.ChaosHistoryChecker;
+import io.argosy.chaos.history.ChaosMessageKind;
+import io.argosy.chaos.history.ChaosTopic;
+import io.argosy.chaos.history.HistoryEvent;
+import io.argosy.chaos.history.TestMessageBody;
+import io.argosy.chaos.run.ChaosFault.Kind;
+import io.argosy.client.ArgosyClient;
+import io.argosy.client.ArgosyException;
+import io.argosy.client.Message;
+import io.argosy.client.Producer;
+import io.argosy.client.PullConsumer;
+import io.argosy.client.QueueRef;
+import io.argosy.client.SendReceipt;
+
+/** A fault that creates and deletes a topic across a leader change. */
+final class TopicLifecycleFaults {
+
+    private static final int MESSAGES = 50;
+    private static final String TOPIC = "chaos-passing";
+
+    private int number;
+
+    /** Returns the fault. It reuses one topic name, to check that a recreated topic contains no old messages. */
+    ChaosFault createAndDelete() {
+        return new ChaosFault(
+                "a topic is created, the leader killed, the topic read and deleted", Kind.TOPIC, this::run);
+    }
+
+    private void run(FaultInjectionContext arena) {
+        int place = ChaosTopic.passingPlace(number++);
+        ChaosHistoryChecker history = arena.observer().history();
+        arena.cluster().argosy("topic", "create", TOPIC, "--queues", "1");
+        ArgosyClient client = arena.client();
+        try (Producer producer = client.producer().build();
+                PullConsumer reader = client.pullConsumer("chaos-checker").build()) {
+            QueueRef queue = client.queues(TOPIC).get(0);
+            send(producer, history, place, 0);
+            BrokerProcessFaults.KILL_LEADER.action().run(arena);
+            send(producer, history, place, MESSAGES);
+            long unused = FinalQueueReader.toEnd(reader, queue, 0, FinalQueueReader.found(place, history));
+        }
+        arena.cluster().argosy("topic", "delete", TOPIC, "--yes");
+    }
+
+    /** Sends messages as producer 0, a number that no client process has. */
+    private void send(Producer producer, ChaosHistoryChecker history, int place, int from) {
+        for (int i = from; i < from + MESSAGES; i++) {
+            long id = (long) number * 2 * MESSAGES + i;
+            history.add(HistoryEvent.sent(id, ChaosMessageKind.PASSING, 0, System.nanoTime(), 0));
+            try {
+                SendReceipt receipt = producer.send(Message.of(TOPIC, TestMessageBody.of(id, 500)));
+                history.add(HistoryEvent.stored(id, place, receipt.queueOffset(), System.nanoTime()));
+            } catch (ArgosyException.UnknownOutcome e) {
+                history.add(HistoryEvent.unknown(id, System.nanoTime()));
+            } catch (ArgosyException e) {
+                history.add(HistoryEvent.notStored(id, System.nanoTime()));
+            }
+        }
+    }
+}

@@ -1,0 +1,548 @@
+package io.argosy.chaos.history;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A checker that has never failed is not to be trusted: each anomaly has a history that shows it. */
+class ChaosHistoryCheckerTest {
+
+    private static final Set<ChaosConsumerGroup> GROUPS = EnumSet.of(
+            ChaosConsumerGroup.SIMPLE,
+            ChaosConsumerGroup.ORDERED,
+            ChaosConsumerGroup.REFUSING,
+            ChaosConsumerGroup.PROCESSING,
+            ChaosConsumerGroup.STUCK);
+    private static final long MILLIS = 1_000_000;
+
+    /** Short words for what happens to messages; times are milliseconds. */
+    private static final class Story {
+        private final ChaosHistoryChecker history = new ChaosHistoryChecker(0, 0);
+
+        Story sent(long id, ChaosMessageKind sort, long atMillis) {
+            return sent(id, sort, 0, atMillis, 0);
+        }
+
+        Story sent(long id, ChaosMessageKind sort, long tag, long atMillis, long dueMillis) {
+            return add(HistoryEvent.sent(id, sort, tag, atMillis * MILLIS, dueMillis));
+        }
+
+        Story stored(long id, long offset, long atMillis) {
+            return add(HistoryEvent.stored(id, 0, offset, atMillis * MILLIS));
+        }
+
+        Story got(ChaosConsumerGroup group, long id, long askedMillis, long atMillis) {
+            return add(HistoryEvent.delivered(group, id, askedMillis * MILLIS, atMillis * MILLIS, atMillis));
+        }
+
+        Story acked(ChaosConsumerGroup group, long id, long beganMillis, long atMillis) {
+            return add(HistoryEvent.acknowledged(group, id, beganMillis * MILLIS, atMillis * MILLIS));
+        }
+
+        /** A push consumer begins to work on it. */
+        Story works(long client, long id, long atMillis) {
+            return add(HistoryEvent.delivered(ChaosConsumerGroup.ORDERED, id, 0, atMillis * MILLIS, atMillis)
+                    .by(client));
+        }
+
+        Story done(long client, long id, long atMillis) {
+            return add(HistoryEvent.acknowledging(ChaosConsumerGroup.ORDERED, id, atMillis * MILLIS)
+                    .by(client));
+        }
+
+        /** Two messages of one message group. */
+        Story inTurn() {
+            return sent(0, ChaosMessageKind.SEQUENCE, 3, 1, 0)
+                    .sent(1, ChaosMessageKind.SEQUENCE, 3, 2, 0)
+                    .found(0, 0)
+                    .found(1, 1);
+        }
+
+        Story found(long offset, long id) {
+            return add(HistoryEvent.found(0, offset, id));
+        }
+
+        Story add(HistoryEvent fact) {
+            history.add(fact);
+            return this;
+        }
+
+        /** Sent, stored and delivered, all in order. */
+        Story ordinary(long id, long offset) {
+            return sent(id, ChaosMessageKind.ORDERED, 10 * id)
+                    .stored(id, offset, 10 * id + 1)
+                    .got(ChaosConsumerGroup.SIMPLE, id, 10 * id + 2, 10 * id + 3);
+        }
+    }
+
+    private static Arguments bad(GuaranteeViolation anomaly, Consumer<Story> what) {
+        return Arguments.of(anomaly, what);
+    }
+
+    static Stream<Arguments> badHistories() {
+        return Stream.of(
+                bad(
+                        GuaranteeViolation.LOST,
+                        story -> story.ordinary(0, 0).ordinary(1, 1).found(0, 0)),
+                bad(
+                        GuaranteeViolation.UNDELIVERED,
+                        story -> story.sent(0, ChaosMessageKind.ORDERED, 1)
+                                .stored(0, 0, 2)
+                                .found(0, 0)),
+                // No answer told that it is there, but it is.
+                bad(
+                        GuaranteeViolation.UNDELIVERED,
+                        story -> story.sent(0, ChaosMessageKind.ORDERED, 1)
+                                .add(HistoryEvent.unknown(0, 2))
+                                .found(0, 0)),
+                // A leader handed out what its successor never had.
+                bad(
+                        GuaranteeViolation.VANISHED,
+                        story -> story.sent(0, ChaosMessageKind.ORDERED, 1)
+                                .add(HistoryEvent.unknown(0, 2))
+                                .got(ChaosConsumerGroup.SIMPLE, 0, 1, 2)),
+                bad(GuaranteeViolation.REFUSED, story -> {
+                    for (int i = 0; i < 70; i++) {
+                        story.sent(i, ChaosMessageKind.LATER, 1_000L * i).add(HistoryEvent.unknown(i, 1_000L * i + 1));
+                    }
+                }),
+                bad(GuaranteeViolation.PHANTOM, story -> story.found(0, 5)),
+                bad(GuaranteeViolation.PHANTOM, story -> story.got(ChaosConsumerGroup.SIMPLE, 7L << 32, 1, 2)),
+                bad(GuaranteeViolation.PHANTOM, story -> story.found(0, -7)),
+                bad(GuaranteeViolation.CORRUPT, story -> story.add(HistoryEvent.corrupt(0, 3))),
+                bad(
+                        GuaranteeViolation.ABORTED,
+                        story -> story.sent(0, ChaosMessageKind.ORDERED, 1)
+                                .add(HistoryEvent.notStored(0, 2))
+                                .found(0, 0)),
+                bad(
+                        GuaranteeViolation.ABORTED,
+                        story -> story.sent(0, ChaosMessageKind.ORDERED, 1)
+                                .got(ChaosConsumerGroup.SIMPLE, 0, 1, 2)
+                                .add(HistoryEvent.notStored(0, 2))),
+                // Recalled after it was acknowledged.
+                bad(
+                        GuaranteeViolation.ABORTED,
+                        story -> story.sent(0, ChaosMessageKind.LATER, 0, 1, 5)
+                                .add(HistoryEvent.notStored(0, 3))
+                                .got(ChaosConsumerGroup.SIMPLE, 0, 5, 6)),
+                // A transaction that was never committed.
+                bad(
+                        GuaranteeViolation.ABORTED,
+                        story -> story.sent(0, ChaosMessageKind.HALF, 1).got(ChaosConsumerGroup.SIMPLE, 0, 1, 2)),
+                bad(
+                        GuaranteeViolation.BEFORE_COMMIT,
+                        story -> story.sent(0, ChaosMessageKind.HALF, 1)
+                                .got(ChaosConsumerGroup.SIMPLE, 0, 1, 2)
+                                .add(HistoryEvent.committing(0, 3 * MILLIS))),
+                bad(
+                        GuaranteeViolation.EARLY,
+                        story -> story.sent(0, ChaosMessageKind.LATER, 0, 1, 100)
+                                .got(ChaosConsumerGroup.SIMPLE, 0, 98, 99)),
+                bad(
+                        GuaranteeViolation.TWICE,
+                        story -> story.ordinary(0, 0).found(0, 0).found(1, 0)),
+                bad(
+                        GuaranteeViolation.TORN,
+                        story -> story.sent(0, ChaosMessageKind.TOGETHER, 9, 1, 0)
+                                .sent(1, ChaosMessageKind.TOGETHER, 9, 1, 0)
+                                .found(0, 0)),
+                // At the edge of a block.
+                bad(GuaranteeViolation.TORN, story -> {
+                    story.sent(4095, ChaosMessageKind.TOGETHER, 9, 1, 0).sent(4096, ChaosMessageKind.TOGETHER, 9, 1, 0);
+                    story.found(0, 4095);
+                }),
+                bad(GuaranteeViolation.MOVED, story -> story.ordinary(0, 1).found(0, 0)),
+                bad(GuaranteeViolation.GAP, story -> story.ordinary(0, 1).found(1, 0)),
+                bad(
+                        GuaranteeViolation.DISORDER,
+                        story -> story.ordinary(0, 1).ordinary(1, 0).found(0, 1).found(1, 0)),
+                // Of two producers: the first was there before the second began.
+                bad(GuaranteeViolation.DISORDER, story -> {
+                    long other = 1L << 32;
+                    story.sent(0, ChaosMessageKind.PLAIN, 1)
+                            .stored(0, 1, 2)
+                            .sent(other, ChaosMessageKind.PLAIN, 5)
+                            .stored(other, 0, 6);
+                    story.found(0, other).found(1, 0);
+                }),
+                bad(GuaranteeViolation.OVERTAKEN, story -> {
+                    story.sent(0, ChaosMessageKind.SEQUENCE, 3, 1, 0).sent(1, ChaosMessageKind.SEQUENCE, 3, 2, 0);
+                    story.got(ChaosConsumerGroup.ORDERED, 0, 3, 4)
+                            .got(ChaosConsumerGroup.ORDERED, 1, 5, 6)
+                            .acked(ChaosConsumerGroup.ORDERED, 0, 7, 8);
+                    story.found(0, 0).found(1, 1);
+                }),
+                // The next one begins before the first is a dead letter, or done.
+                bad(
+                        GuaranteeViolation.OVERTAKEN,
+                        story -> story.inTurn().works(1, 0, 10).works(2, 1, 20).done(2, 1, 21)),
+                // Two copies of one message, at two consumers and at one.
+                bad(
+                        GuaranteeViolation.AT_ONCE,
+                        story -> story.inTurn().works(1, 0, 10).works(2, 0, 20)),
+                bad(
+                        GuaranteeViolation.AT_ONCE,
+                        story -> story.inTurn().works(1, 0, 10).works(1, 0, 20)),
+                // A change of leader forgot that the first one was done, or that a living consumer has it.
+                bad(
+                        GuaranteeViolation.AT_ONCE,
+                        story -> story.inTurn()
+                                .works(1, 0, 10)
+                                .done(1, 0, 11)
+                                .works(1, 1, 12)
+                                .works(2, 0, 50_000)),
+                bad(GuaranteeViolation.AT_ONCE, story -> {
+                    story.inTurn().works(1, 0, 10_000).works(2, 0, 41_000);
+                    story.history.faulty(12_000 * MILLIS, 20_000 * MILLIS);
+                }),
+                // What was on its way may come again, but not at once.
+                bad(GuaranteeViolation.AT_ONCE, story -> {
+                    story.inTurn().works(1, 0, 13_000).works(2, 0, 16_000);
+                    story.history.faulty(12_000 * MILLIS, 20_000 * MILLIS);
+                }),
+                // A client that stands still for a moment is not gone.
+                bad(GuaranteeViolation.AT_ONCE, story -> {
+                    story.inTurn().works(1, 0, 10_000).works(2, 0, 18_000);
+                    story.history.clientPaused(1, 11_000 * MILLIS, 17_000 * MILLIS);
+                }),
+                // One message group in two queues.
+                bad(GuaranteeViolation.DISORDER, story -> {
+                    story.sent(0, ChaosMessageKind.SEQUENCE, 3, 1, 0).sent(1, ChaosMessageKind.SEQUENCE, 3, 2, 0);
+                    story.add(HistoryEvent.found(0, 0, 0)).add(HistoryEvent.found(1, 0, 1));
+                }),
+                bad(
+                        GuaranteeViolation.SKIPPED,
+                        story -> story.add(HistoryEvent.begins(ChaosConsumerGroup.SEEKING, 1, 0, 4))
+                                .add(HistoryEvent.polled(ChaosConsumerGroup.SEEKING, 1, 0, 4))
+                                .add(HistoryEvent.polled(ChaosConsumerGroup.SEEKING, 1, 0, 6))),
+                bad(
+                        GuaranteeViolation.SKIPPED,
+                        story -> story.add(HistoryEvent.begins(ChaosConsumerGroup.SEEKING, 1, 0, 4))
+                                .add(HistoryEvent.polled(ChaosConsumerGroup.SEEKING, 1, 0, 3))),
+                bad(
+                        GuaranteeViolation.BACKWARDS,
+                        story -> story.add(HistoryEvent.committed(ChaosConsumerGroup.SHARED, 0, 10, 5))
+                                .add(HistoryEvent.resumed(ChaosConsumerGroup.SHARED, 0, 4, 6))),
+                bad(
+                        GuaranteeViolation.AFTER_ACK,
+                        story -> story.ordinary(0, 0)
+                                .acked(ChaosConsumerGroup.SIMPLE, 0, 10, 11)
+                                .got(ChaosConsumerGroup.SIMPLE, 0, 12, 13)),
+                // All of them come again to push consumers, long after they were done.
+                bad(GuaranteeViolation.AFTER_ACK, story -> {
+                    for (int i = 0; i < 200; i++) {
+                        story.sent(i, ChaosMessageKind.SEQUENCE, i, i, 0).got(ChaosConsumerGroup.ORDERED, i, i, i);
+                        story.add(HistoryEvent.acknowledging(ChaosConsumerGroup.ORDERED, i, i * MILLIS))
+                                .got(ChaosConsumerGroup.ORDERED, i, i, i + 60_000);
+                    }
+                }),
+                bad(
+                        GuaranteeViolation.PROCESSED_TWICE,
+                        story -> story.sent(0, ChaosMessageKind.FAILING, 1)
+                                .stored(0, 0, 2)
+                                .got(ChaosConsumerGroup.PROCESSING, 0, 3, 4)
+                                .got(ChaosConsumerGroup.PROCESSING, 0, 5, 6)),
+                bad(
+                        GuaranteeViolation.LETTER_LOST,
+                        story -> story.sent(0, ChaosMessageKind.FAILING, 1).stored(0, 0, 2)),
+                bad(
+                        GuaranteeViolation.LETTER_TWICE,
+                        story -> story.sent(0, ChaosMessageKind.FAILING, 1)
+                                .stored(0, 0, 2)
+                                .add(HistoryEvent.deadLettered(ChaosConsumerGroup.REFUSING, 0))
+                                .add(HistoryEvent.deadLettered(ChaosConsumerGroup.REFUSING, 0))),
+                // An operator moved the first one, and it is nowhere.
+                bad(
+                        GuaranteeViolation.LETTER_LOST,
+                        story -> story.sent(0, ChaosMessageKind.STUCK, 1)
+                                .stored(0, 0, 2)
+                                .got(ChaosConsumerGroup.STUCK, 0, 3, 4)),
+                // It ended its consumers, and took the next one along, which none of them has seen.
+                bad(
+                        GuaranteeViolation.LETTER_EARLY,
+                        story -> story.sent(0, ChaosMessageKind.STUCK, 1)
+                                .sent(1, ChaosMessageKind.WAITING, 2)
+                                .got(ChaosConsumerGroup.STUCK, 0, 3, 4)
+                                .got(ChaosConsumerGroup.STUCK, 0, 5, 6)
+                                .add(HistoryEvent.deadLettered(ChaosConsumerGroup.STUCK, 0))
+                                .add(HistoryEvent.deadLettered(ChaosConsumerGroup.STUCK, 1))),
+                // The first one is out of the way, and the next one still does not come.
+                bad(
+                        GuaranteeViolation.UNDELIVERED,
+                        story -> story.sent(0, ChaosMessageKind.STUCK, 1)
+                                .sent(1, ChaosMessageKind.WAITING, 2)
+                                .stored(1, 1, 3)
+                                .got(ChaosConsumerGroup.STUCK, 0, 3, 4)
+                                .add(HistoryEvent.deadLettered(ChaosConsumerGroup.STUCK, 0))
+                                .found(0, 0)
+                                .found(1, 1)));
+    }
+
+    @ParameterizedTest
+    @MethodSource("badHistories")
+    void eachAnomalyIsFound(GuaranteeViolation anomaly, Consumer<Story> bad) {
+        Story story = new Story();
+
+        bad.accept(story);
+        story.history.finish(GROUPS, true);
+
+        assertThat(story.history.anomalies().count(anomaly))
+                .as(anomaly.meaning())
+                .isPositive();
+        assertThat(story.history.anomalies().examples())
+                .anySatisfy(example -> assertThat(example.kind()).isEqualTo(anomaly));
+    }
+
+    @Test
+    void everyAnomalyHasAHistory() {
+        assertThat(badHistories().map(history -> history.get()[0])).contains((Object[]) GuaranteeViolation.values());
+    }
+
+    @Test
+    void whatNobodyWasToldMayBeThereOrNot() {
+        Story story = new Story().sent(0, ChaosMessageKind.ORDERED, 1).sent(1, ChaosMessageKind.ORDERED, 2);
+        story.add(HistoryEvent.unknown(0, 3))
+                .add(HistoryEvent.unknown(1, 3))
+                .found(0, 0)
+                .got(ChaosConsumerGroup.SIMPLE, 0, 4, 5);
+
+        ChaosHistoryChecker.Totals totals = story.history.finish(GROUPS, true);
+
+        assertThat(story.history.anomalies().isEmpty()).isTrue();
+        assertThat(totals.unknown()).isEqualTo(2);
+        assertThat(totals.unknownButStored()).isEqualTo(1);
+    }
+
+    @Test
+    void whatRetentionTookIsNotLost() {
+        Story story =
+                new Story().sent(0, ChaosMessageKind.ORDERED, 1).stored(0, 0, 2).ordinary(1, 1);
+        story.history.begins(0, 1);
+        story.found(1, 1);
+
+        story.history.finish(GROUPS, true);
+
+        assertThat(story.history.anomalies().isEmpty()).isTrue();
+    }
+
+    /** A group had the first one when its part of the log was deleted. The second one is still there. */
+    @Test
+    void whatRetentionTookMayBeADeadLetterAndIsNotWaitedFor() {
+        Story story =
+                new Story().sent(0, ChaosMessageKind.ORDERED, 1).stored(0, 0, 2).ordinary(1, 1);
+        story.history.begins(0, 1);
+        story.found(1, 1)
+                .add(HistoryEvent.deadLettered(ChaosConsumerGroup.SIMPLE, 0))
+                .add(HistoryEvent.deadLettered(ChaosConsumerGroup.SIMPLE, 1));
+
+        assertThat(story.history.awaited(GROUPS)).isZero();
+        story.history.finish(GROUPS, true);
+
+        assertThat(story.history.anomalies().count(GuaranteeViolation.LETTER_EARLY))
+                .isEqualTo(1);
+    }
+
+    /** It was recalled, delivered all the same, and then the log lost it. */
+    @Test
+    void whatRetentionTookIsJudgedByWhatGroupsGot() {
+        Story story = new Story().sent(0, ChaosMessageKind.LATER, 0, 1, 5).add(HistoryEvent.notStored(0, 3));
+        story.got(ChaosConsumerGroup.SIMPLE, 0, 5, 6).ordinary(1, 1);
+        story.history.begins(0, 1);
+        story.found(1, 1);
+
+        story.history.finish(GROUPS, true);
+
+        assertThat(story.history.anomalies().count(GuaranteeViolation.ABORTED)).isEqualTo(1);
+    }
+
+    /** Acknowledged without a place, long after all that retention took. */
+    @Test
+    void whatIsNewerThanTheTrimIsLost() {
+        Story story =
+                new Story().sent(0, ChaosMessageKind.PLAIN, 1).stored(0, 0, 2).ordinary(1, 1);
+        story.sent(2, ChaosMessageKind.PLAIN, 5_000).add(HistoryEvent.stored(2, 5_001 * MILLIS));
+        story.history.begins(0, 1);
+        story.found(1, 1);
+
+        story.history.finish(GROUPS, true);
+
+        assertThat(story.history.anomalies().count(GuaranteeViolation.LOST)).isEqualTo(1);
+    }
+
+    @Test
+    void aPullConsumerMaySkipWhatRetentionTook() {
+        Story story = new Story()
+                .add(HistoryEvent.begins(ChaosConsumerGroup.SHARED, 1, 0, 0))
+                .add(HistoryEvent.polled(ChaosConsumerGroup.SHARED, 1, 0, 7));
+        story.history.begins(0, 7);
+
+        story.history.finish(GROUPS, true);
+
+        assertThat(story.history.anomalies().isEmpty()).isTrue();
+    }
+
+    @Test
+    void aMessageGroupGoesOnOnceOneIsDone() {
+        Story story =
+                new Story().sent(0, ChaosMessageKind.SEQUENCE, 3, 1, 0).sent(1, ChaosMessageKind.SEQUENCE, 3, 2, 0);
+        // The first acknowledgement was lost, and the message came again.
+        story.got(ChaosConsumerGroup.ORDERED, 0, 3, 4)
+                .add(HistoryEvent.acknowledging(ChaosConsumerGroup.ORDERED, 0, 5 * MILLIS));
+        story.got(ChaosConsumerGroup.ORDERED, 1, 6, 7)
+                .add(HistoryEvent.acknowledging(ChaosConsumerGroup.ORDERED, 1, 8 * MILLIS))
+                .got(ChaosConsumerGroup.ORDERED, 0, 8, 9)
+                .found(0, 0)
+                .found(1, 1);
+
+        story.history.finish(GROUPS, true);
+
+        assertThat(story.history.anomalies().isEmpty()).isTrue();
+    }
+
+    private static Story twoCopies() {
+        return new Story()
+                .inTurn()
+                .works(1, 0, 13_000)
+                .works(2, 0, 44_000)
+                .done(2, 0, 44_001)
+                .works(2, 1, 44_002);
+    }
+
+    /** What the documents say of clients that seem gone, and of messages that may not have arrived. */
+    static Stream<Consumer<ChaosHistoryChecker>> excuses() {
+        return Stream.of(
+                history -> history.faulty(12_000 * MILLIS, 20_000 * MILLIS),
+                history -> history.clientDied(1, 30_000 * MILLIS),
+                history -> history.clientPaused(1, 14_000 * MILLIS, 60_000 * MILLIS),
+                history -> history.consumersLeave(43_000 * MILLIS));
+    }
+
+    @ParameterizedTest
+    @MethodSource("excuses")
+    void aSecondCopyMayComeIfTheFirstSeemsLost(Consumer<ChaosHistoryChecker> excuse) {
+        Story good = twoCopies();
+        excuse.accept(good.history);
+        good.history.finish(GROUPS, true);
+        Story bad = twoCopies();
+        bad.history.finish(GROUPS, true);
+
+        assertThat(good.history.anomalies().isEmpty()).isTrue();
+        assertThat(bad.history.anomalies().count(GuaranteeViolation.AT_ONCE)).isPositive();
+    }
+
+    /** The consumer works on the first copy still when it is done with the second one. */
+    @Test
+    void aMessageGroupGoesOnAfterASecondCopyAtTheSameConsumer() {
+        Story story = new Story().inTurn().works(1, 0, 13_000).works(1, 0, 44_000);
+        story.done(1, 0, 44_010).works(1, 1, 44_300).done(1, 1, 44_310).done(1, 0, 53_000);
+        story.history.faulty(12_000 * MILLIS, 20_000 * MILLIS);
+
+        story.history.finish(GROUPS, true);
+
+        assertThat(story.history.anomalies().isEmpty()).isTrue();
+    }
+
+    /** One message ended both of its consumers, or an operator moved it: the next one came after it. */
+    @Test
+    void aMessageGroupGoesOnAfterADeadLetter() {
+        Story story = new Story().sent(0, ChaosMessageKind.STUCK, 1).sent(1, ChaosMessageKind.WAITING, 2);
+        story.add(HistoryEvent.delivered(ChaosConsumerGroup.STUCK, 0, 0, 3 * MILLIS, 3)
+                .by(1));
+        story.history.clientDied(1, 4 * MILLIS);
+        story.add(HistoryEvent.delivered(ChaosConsumerGroup.STUCK, 0, 0, 5 * MILLIS, 5)
+                        .by(2))
+                .add(HistoryEvent.failed(ChaosConsumerGroup.STUCK, 0, 6 * MILLIS)
+                        .by(2))
+                .add(HistoryEvent.delivered(ChaosConsumerGroup.STUCK, 1, 0, 7 * MILLIS, 7)
+                        .by(2))
+                .add(HistoryEvent.deadLettered(ChaosConsumerGroup.STUCK, 0))
+                .found(0, 0)
+                .found(1, 1);
+
+        story.history.finish(GROUPS, true);
+
+        assertThat(story.history.anomalies().isEmpty()).isTrue();
+    }
+
+    /** Good histories pass, and any single change to what is stored is found. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2, 3})
+    void anyChangeToAGoodHistoryIsFound(int change) {
+        for (int seed = 1; seed <= 100; seed++) {
+            Random random = new Random(seed);
+            Story story = new Story();
+            List<Long> log = new ArrayList<>();
+            int[] numbers = new int[3];
+            for (int i = 0; i < 60; i++) {
+                int producer = random.nextInt(3);
+                long id = (long) producer << 32 | numbers[producer]++;
+                story.sent(id, ChaosMessageKind.ORDERED, 10L * i);
+                if (random.nextInt(5) == 0) {
+                    story.add(HistoryEvent.notStored(id, (10L * i + 1) * MILLIS));
+                    continue;
+                }
+                story.stored(id, log.size(), 10 * i + 1).got(ChaosConsumerGroup.SIMPLE, id, 10 * i + 2, 10 * i + 3);
+                log.add(id);
+            }
+            int at = random.nextInt(log.size() - 1);
+            switch (change) {
+                case 1 -> log.remove(at);
+                case 2 -> log.add(at, log.get(at));
+                case 3 -> Collections.swap(log, at, at + 1);
+                default -> {}
+            }
+
+            for (int offset = 0; offset < log.size(); offset++) {
+                story.found(offset, log.get(offset));
+            }
+            story.history.finish(GROUPS, true);
+
+            assertThat(story.history.anomalies().isEmpty()).as("seed %d", seed).isEqualTo(change == 0);
+        }
+    }
+
+    @Test
+    void aFlippedBitIsNoMessageOfARun() {
+        for (int seed = 1; seed <= 100; seed++) {
+            Random random = new Random(seed);
+            byte[] body = TestMessageBody.of(random.nextLong(), 50);
+            byte[] flipped = Arrays.copyOf(body, 50);
+            flipped[random.nextInt(50)] ^= (byte) (1 << random.nextInt(8));
+
+            assertThat(TestMessageBody.id(body)).isPresent();
+            assertThat(TestMessageBody.id(flipped)).isEmpty();
+        }
+    }
+
+    /** Ten million operations: memory is what this JVM has for tests. */
+    @Test
+    void longRunsFitIntoMemory() {
+        int messages = 2_500_000;
+        Story story = new Story();
+        for (int i = 0; i < messages; i++) {
+            story.sent(i, ChaosMessageKind.ORDERED, i / 100)
+                    .stored(i, i, i / 100)
+                    .got(ChaosConsumerGroup.SIMPLE, i, i / 100, i / 100 + 1);
+            story.found(i, i);
+        }
+
+        ChaosHistoryChecker.Totals totals = story.history.finish(GROUPS, true);
+
+        assertThat(totals.stored()).isEqualTo(messages);
+        assertThat(story.history.anomalies().isEmpty()).isTrue();
+    }
+}

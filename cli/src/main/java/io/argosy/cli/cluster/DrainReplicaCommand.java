@@ -1,0 +1,159 @@
+package io.argosy.cli.cluster;
+
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.BlockingDelays;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.change.MembershipOperations;
+import io.argosy.admin.format.JsonDocuments;
+import io.argosy.admin.health.NoLeaderDiagnosis;
+import io.argosy.admin.health.ObservedReplica;
+import io.argosy.client.ClusterDescription.Group;
+import io.argosy.proto.v1.DescribeReplicaResponse;
+import io.argosy.proto.v1.DrainRequest;
+import io.argosy.proto.v1.MemberInfo;
+import io.argosy.proto.v1.PeerProgress;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/**
+ * {@code argosy raft drain}: prepares a replica for shutdown. Waits until the other replicas have caught up, then
+ * transfers leadership away from it.
+ */
+@Command(
+        name = "drain",
+        description = {
+            "Prepares a replica for shutdown: waits until the other replicas have caught up, and transfers"
+                    + " leadership away from it.",
+            "The drained replica avoids becoming leader, regardless of its priority, until it restarts"
+                    + " or one hour has passed. Exits with code 4 if stopping the replica would make the broker"
+                    + " group unavailable."
+        },
+        footer = "argosy raft drain --replica 2")
+final class DrainReplicaCommand extends SingleReplicaCommand {
+
+    private static final Duration PAUSE = Duration.ofMillis(200);
+
+    @Option(
+            names = "--wait",
+            paramLabel = "DURATION",
+            defaultValue = "30s",
+            description = "Maximum time to wait for the other replicas (default: ${DEFAULT-VALUE})")
+    private Duration wait = Duration.ZERO;
+
+    @Option(names = "--undo", description = "Cancel the drain, so that the replica can become leader again")
+    private boolean undo;
+
+    @Override
+    protected void run(AdminClient admin, Group group) {
+        if (undo) {
+            drain(admin, group, false);
+            tell("replica " + id + " can become leader again");
+            return;
+        }
+        boolean led = awaitOthers(admin, group).getReplicaId() == id;
+        drain(admin, group, true);
+        try {
+            // Check again: an operator may have drained another replica at the same time.
+            if (awaitOthers(admin, group).getReplicaId() == id) {
+                MembershipOperations.transfer(admin, group, 0);
+            }
+        } catch (CommandFailure e) {
+            drain(admin, group, false);
+            throw e;
+        }
+        tell("replica " + id + (led ? " is no longer the leader" : " is not the leader")
+                + ", and the other replicas have caught up: you can stop it now");
+    }
+
+    private void drain(AdminClient admin, Group group, boolean drained) {
+        ask(
+                admin,
+                group,
+                stub -> stub.drain(DrainRequest.newBuilder().setUndo(!drained).build()));
+    }
+
+    private void tell(String sentence) {
+        common.showText(
+                "ReplicaDrained", JsonDocuments.object().put("replicaId", id).put("drained", !undo), sentence);
+    }
+
+    /** Waits until the other replicas can form a healthy majority, and returns the leader's status. */
+    private DescribeReplicaResponse awaitOthers(AdminClient admin, Group group) {
+        ask(admin, group, AdminClient::describeReplica);
+        long begunNanos = System.nanoTime();
+        String said = "";
+        while (true) {
+            List<DescribeReplicaResponse> answers = admin.describeAll(group);
+            Optional<String> obstacle = obstacle(id, answers);
+            if (obstacle.isEmpty()) {
+                return leader(answers).orElseThrow();
+            }
+            CommandFailure.rejectIf(
+                    Duration.ofNanos(System.nanoTime() - begunNanos).compareTo(wait) >= 0,
+                    "do not stop replica " + id + ": " + obstacle.get());
+            if (!obstacle.get().equals(said)) {
+                said = obstacle.get();
+                common.note("waiting: " + said);
+            }
+            BlockingDelays.sleep(PAUSE);
+        }
+    }
+
+    private static Optional<DescribeReplicaResponse> leader(List<DescribeReplicaResponse> answers) {
+        return answers.stream()
+                .filter(NoLeaderDiagnosis::leads)
+                .max(Comparator.comparingLong(DescribeReplicaResponse::getTerm));
+    }
+
+    /**
+     * Returns why the replica cannot be stopped now, or empty if it can.
+     *
+     * @throws CommandFailure if the broker group has too few voters to tolerate a stopped replica
+     */
+    static Optional<String> obstacle(int id, List<DescribeReplicaResponse> answers) {
+        if (leader(answers).isEmpty()) {
+            return Optional.of("the broker group has no leader; see 'argosy raft status'");
+        }
+        DescribeReplicaResponse leader = leader(answers).orElseThrow();
+        List<Integer> voters = leader.getMembersList().stream()
+                .filter(MemberInfo::getVoter)
+                .map(MemberInfo::getReplicaId)
+                .toList();
+        List<Integer> others = voters.stream().filter(voter -> voter != id).toList();
+        int spare = others.size() - (voters.size() / 2 + 1);
+        CommandFailure.rejectIf(
+                spare < 0,
+                "broker group " + leader.getGroupName() + " has "
+                        + (others.isEmpty() ? "only this replica" : "two replicas")
+                        + ", so it is unavailable while replica " + id
+                        + " is stopped. Three replicas tolerate one failure: add replicas with 'argosy raft add'");
+        List<String> unfit = others.stream()
+                .flatMap(other -> unfit(other, leader, answers).map(why -> "replica " + other + why).stream())
+                .toList();
+        return unfit.size() > spare ? Optional.of(String.join(", and ", unfit)) : Optional.empty();
+    }
+
+    private static Optional<String> unfit(
+            int id, DescribeReplicaResponse leader, List<DescribeReplicaResponse> answers) {
+        Optional<DescribeReplicaResponse> own =
+                answers.stream().filter(each -> each.getReplicaId() == id).findFirst();
+        Optional<PeerProgress> peer = ObservedReplica.progress(leader, id);
+        if (own.isEmpty() || peer.filter(PeerProgress::getSilent).isPresent()) {
+            return Optional.of(" is down");
+        }
+        if (own.get().getDrainedMillis() > 0) {
+            return Optional.of(" is drained: restart it, or run 'argosy raft drain --replica " + id + " --undo'");
+        }
+        if (own.get().getDiskState().equals("FULL") || own.get().getDamageCount() > 0) {
+            return Optional.of(" has a full or corrupted disk");
+        }
+        return own.get().getHollow()
+                        || peer.filter(known -> !known.getCaughtUp()).isPresent()
+                ? Optional.of(" has not caught up")
+                : Optional.empty();
+    }
+}

@@ -1,0 +1,221 @@
+package io.argosy.cli.cluster;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.format.JsonDocuments;
+import io.argosy.admin.format.TextFormatting;
+import io.argosy.broker.state.store.RocksStateStore;
+import io.argosy.broker.state.store.StateStoreException;
+import io.argosy.cli.output.OfflineCommand;
+import io.argosy.raft.RaftConfig;
+import io.argosy.raft.RaftMember;
+import io.argosy.raft.ReplicaId;
+import io.argosy.raft.node.QuorumLossRecovery;
+import io.argosy.raft.node.QuorumLossRecovery.PlanResult;
+import io.argosy.raft.node.QuorumLossRecovery.SurvivingReplica;
+import io.argosy.raft.storage.CorruptStoreException;
+import io.argosy.raft.storage.Disk;
+import io.argosy.raft.storage.FileSystemDisk;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/**
+ * {@code argosy raft recover}: recovers a broker group offline after a majority of its replicas is permanently lost.
+ * Can lose acknowledged messages.
+ */
+@Command(
+        name = "recover",
+        description = {
+            "LAST RESORT: recovers a broker group offline after a majority of its replicas is permanently lost.",
+            "Messages stored only on the failed replicas are lost, even if they were acknowledged. By"
+                    + " default, the command only prints the state of each surviving replica and the recovery"
+                    + " plan. To apply the plan, add --execute and --group. Never restart a failed replica with"
+                    + " its old data, because the surviving replicas reject it.",
+            "The command opens each data directory in the same way as a starting replica. The"
+                    + " directories stay locked until the command exits."
+        },
+        footer = "argosy raft recover --data /var/lib/argosy/data --dead 2=broker2:10912 --dead 3=broker3:10912")
+final class RecoverQuorumCommand extends OfflineCommand implements Runnable {
+
+    private static final int PROBE_MILLIS = 2000;
+    private static final long STATE_MEMORY_BYTES = 32 << 20;
+
+    @Option(
+            names = "--data",
+            required = true,
+            paramLabel = "FOLDER",
+            description = "Data directory of a stopped surviving replica. Repeat the option for each survivor")
+    private List<Path> folders = List.of();
+
+    @Option(
+            names = "--dead",
+            paramLabel = "ID=HOST:PORT",
+            description = "ID and peer address of a permanently lost replica. Repeat the option for each lost"
+                    + " replica. The command fails if a server responds at one of these addresses")
+    private Map<Integer, String> dead = new LinkedHashMap<>();
+
+    @Option(
+            names = "--from",
+            paramLabel = "ID",
+            description = "ID of the surviving replica whose log is kept (default: the replica with the most"
+                    + " up-to-date log)")
+    private @Nullable Integer from;
+
+    @Option(names = "--execute", description = "Apply the recovery plan. Without this option, nothing is changed")
+    private boolean execute;
+
+    @Option(
+            names = "--group",
+            paramLabel = "NAME",
+            description = "Name of the broker group. With --execute, you must pass this name as a confirmation")
+    private @Nullable String group;
+
+    @Override
+    public void run() {
+        try (QuorumLossRecovery loss = QuorumLossRecovery.open(
+                new FileSystemDisk(),
+                folders.stream().map(Path::toAbsolutePath).map(Path::normalize).toList(),
+                RaftConfig.StorageConfig.DEFAULT,
+                RecoverQuorumCommand::appliedIn)) {
+            recover(loss);
+        } catch (Disk.StoreLockedException e) {
+            throw CommandFailure.rejected(
+                    e.getMessage() + ". Stop the surviving replicas, then run the command again. Nothing was changed");
+        } catch (CorruptStoreException e) {
+            throw CommandFailure.rejected(String.valueOf(e.getMessage()));
+        } catch (IllegalArgumentException e) {
+            throw CommandFailure.usage(String.valueOf(e.getMessage()));
+        } catch (IOException e) {
+            throw CommandFailure.failed("reading or writing the data directories failed: " + e);
+        }
+    }
+
+    private void recover(QuorumLossRecovery loss) throws IOException {
+        List<SurvivingReplica> survivors = loss.survivors();
+        Map<ReplicaId, String> lost = new LinkedHashMap<>();
+        dead.forEach((id, address) -> lost.put(new ReplicaId(id), address));
+        PlanResult judged = loss.plan(lost.keySet(), Optional.ofNullable(from).map(ReplicaId::new));
+        if (judged instanceof PlanResult.Rejected refused) {
+            print(survivors, Optional.empty(), false);
+            throw CommandFailure.rejected(refused.reason());
+        }
+        PlanResult.RecoveryPlan plan = (PlanResult.RecoveryPlan) judged;
+        lost.forEach(RecoverQuorumCommand::requireUnreachable);
+        if (!execute) {
+            print(survivors, Optional.of(plan), false);
+            common.note("Nothing was changed. To apply this plan, run the same command with --execute --group "
+                    + plan.source().groupName());
+            return;
+        }
+        if (!plan.source().groupName().equals(group)) {
+            throw CommandFailure.rejected("--group must be '" + plan.source().groupName()
+                    + "', the name of the broker group, to confirm the recovery; nothing was changed");
+        }
+        loss.execute(plan);
+        print(survivors, Optional.of(plan), true);
+        common.note("Start the survivors now. Then add new replicas: argosy raft add");
+    }
+
+    private static void requireUnreachable(ReplicaId id, String address) {
+        int colon = address.lastIndexOf(':');
+        InetSocketAddress target;
+        try {
+            target = new InetSocketAddress(
+                    address.substring(0, Math.max(0, colon)), Integer.parseInt(address.substring(colon + 1)));
+        } catch (IllegalArgumentException e) {
+            throw CommandFailure.usage("invalid --dead " + id + "=" + address
+                    + ": use ID=HOST:PORT with the replica's ID and peer address, such as --dead 2=broker2:10912");
+        }
+        if (target.isUnresolved()) {
+            throw CommandFailure.rejected(
+                    "--dead " + id + "=" + address + ": cannot resolve host '" + target.getHostString()
+                            + "', so the replica may still be running. Correct the host name or, if the host is permanently gone,"
+                            + " specify its last IP address. Nothing was changed");
+        }
+        try (Socket socket = new Socket()) {
+            socket.connect(target, PROBE_MILLIS);
+        } catch (IOException silent) {
+            return;
+        }
+        throw CommandFailure.rejected("replica " + id + " is listed as dead, but a server responds at " + address
+                + ". Recovering now would create two broker groups with the same name, so nothing was"
+                + " changed. Stop that server first");
+    }
+
+    private static long appliedIn(Path folder) throws IOException {
+        Path state = folder.resolve("state");
+        if (!Files.isDirectory(state)) {
+            return 0;
+        }
+        try (RocksStateStore store = RocksStateStore.open(state, STATE_MEMORY_BYTES)) {
+            return store.durableAppliedIndex();
+        } catch (StateStoreException e) {
+            throw new IOException("the state store in " + state + " cannot be opened", e);
+        }
+    }
+
+    private void print(List<SurvivingReplica> survivors, Optional<PlanResult.RecoveryPlan> plan, boolean done) {
+        ObjectNode body = JsonDocuments.object().put("executed", done);
+        ArrayNode items = body.putArray("survivors");
+        StringBuilder text = new StringBuilder();
+        for (SurvivingReplica survivor : survivors) {
+            items.addObject()
+                    .put("replica", survivor.id().value())
+                    .put("folder", survivor.folder().toString())
+                    .put("storeUuid", survivor.storeUuid().toString())
+                    .put("recoveryEpoch", survivor.recoveryEpoch())
+                    .put("term", survivor.term())
+                    .put("lastIndex", survivor.lastIndex())
+                    .put("lastTerm", survivor.lastTerm())
+                    .put("committedAtLeast", survivor.appliedIndex())
+                    .put("damage", survivor.damage().toString());
+            text.append(TextFormatting.format(
+                    "replica %s in %s: last index %d of term %d, term %d, committed at least up to %d, damage %s%n",
+                    survivor.id(),
+                    survivor.folder(),
+                    survivor.lastIndex(),
+                    survivor.lastTerm(),
+                    survivor.term(),
+                    survivor.appliedIndex(),
+                    survivor.damage().isEmpty() ? "none" : survivor.damage()));
+        }
+        plan.ifPresent(p -> {
+            body.put("source", p.source().id().value())
+                    .put("newTerm", p.term())
+                    .put("newRecoveryEpoch", p.recoveryEpoch());
+            ArrayNode voters = body.putArray("voters");
+            p.membership().voters().forEach(voter -> voters.add(voter.id().value()));
+            text.append(TextFormatting.format(
+                    "%s the log of replica %s, entry %d: voters %s, learners %s, term %d, recovery epoch %d%n",
+                    done ? "The broker group continues with" : "The broker group would continue with",
+                    p.source().id(),
+                    p.source().lastIndex() + 1,
+                    names(p.membership().voters()),
+                    names(p.membership().learners()),
+                    p.term(),
+                    p.recoveryEpoch()));
+            text.append(TextFormatting.format(
+                    "Lost: all data stored only on replicas %s after entry %d%n",
+                    dead.keySet(), p.source().lastIndex()));
+        });
+        common.show("Recovery", body, text::toString);
+    }
+
+    private static String names(List<RaftMember> members) {
+        return members.isEmpty()
+                ? "none"
+                : members.stream().map(member -> member.id().toString()).collect(Collectors.joining(", "));
+    }
+}

@@ -1,0 +1,67 @@
+package io.argosy.cli.cluster;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.format.JsonDocuments;
+import io.argosy.admin.format.OutputFields;
+import io.argosy.cli.basics.ConfirmationOption;
+import io.argosy.client.ClusterDescription.Group;
+import io.argosy.proto.v1.ReloadRequest;
+import io.argosy.proto.v1.ReloadResponse;
+import io.argosy.proto.v1.ReloadedKey;
+import java.util.List;
+import java.util.stream.Collectors;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+/** {@code argosy raft reload}: makes a running replica reload its configuration file. */
+@Command(
+        name = "reload",
+        description = {
+            "Reloads the configuration file of a running replica.",
+            "A change to raft.maxBytes takes effect immediately. Changes to other keys need a restart,"
+                    + " and the command lists those keys. If the file is invalid, nothing changes."
+        },
+        footer = "argosy raft reload --replica 2")
+final class ReloadConfigCommand extends SingleReplicaCommand {
+
+    private static final OutputFields<ReloadedKey> KEYS = new OutputFields<ReloadedKey>()
+            .json("name", ReloadedKey::getName)
+            .json("before", ReloadedKey::getBefore)
+            .json("now", ReloadedKey::getNow)
+            .json("needsRestart", ReloadedKey::getNeedsRestart);
+
+    @Mixin
+    private final ConfirmationOption confirmation = new ConfirmationOption();
+
+    @Override
+    protected void run(AdminClient admin, Group group) {
+        ReloadResponse answer = reload(admin, group, false);
+        if (!answer.getWouldDelete().isEmpty()) {
+            confirmation.require(common.cluster(), answer::getWouldDelete);
+            answer = reload(admin, group, true);
+        }
+        ObjectNode body = JsonDocuments.object().put("replicaId", id);
+        body.set("keys", KEYS.array(answer.getKeysList()));
+        common.showText("Reloaded", body, "replica " + id + ": " + sentence(answer.getKeysList()));
+    }
+
+    private ReloadResponse reload(AdminClient admin, Group group, boolean mayDelete) {
+        return ask(
+                admin,
+                group,
+                stub -> stub.reload(
+                        ReloadRequest.newBuilder().setMayDelete(mayDelete).build()));
+    }
+
+    static String sentence(List<ReloadedKey> keys) {
+        return keys.isEmpty()
+                ? "the configuration is unchanged"
+                : keys.stream()
+                        .map(key -> key.getName()
+                                + (key.getNeedsRestart()
+                                        ? " needs a restart"
+                                        : ": " + key.getBefore() + ", now " + key.getNow()))
+                        .collect(Collectors.joining("; "));
+    }
+}

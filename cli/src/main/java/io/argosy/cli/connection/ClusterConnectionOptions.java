@@ -1,0 +1,293 @@
+package io.argosy.cli.connection;
+
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.BrokerGroupFanOut;
+import io.argosy.admin.ClusterConnectionConfig;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.EndpointProbe;
+import io.argosy.admin.FileErrorText;
+import io.argosy.admin.RetryingClusterClient;
+import io.argosy.admin.UserCredential;
+import io.argosy.admin.format.Durations;
+import io.argosy.admin.query.ClusterQuery;
+import io.argosy.admin.query.QueryResult;
+import io.argosy.benchmarks.TlsOptions;
+import io.argosy.cli.basics.DurationConverter;
+import io.argosy.cli.output.OutputOptions;
+import io.argosy.wire.access.UserSecretFile;
+import io.argosy.wire.tls.PemFiles;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+
+/**
+ * The connection, login and TLS options of all commands that contact a cluster. Creates the clients for these commands.
+ */
+public final class ClusterConnectionOptions extends OutputOptions implements ClusterConnectionConfig.RetryListener {
+
+    public static final String ENDPOINTS_DEFAULT = "127.0.0.1:8081";
+
+    @Option(
+            names = {"-e", "--endpoints"},
+            paramLabel = "HOST:PORT[,...]",
+            description = "Addresses of name servers or brokers. One reachable address is enough (default:"
+                    + " $ARGOSY_ENDPOINTS, then the profile, then " + ENDPOINTS_DEFAULT + ")")
+    private @Nullable String endpoints;
+
+    @Option(
+            names = "--secret-file",
+            paramLabel = "FILE",
+            description = "File that contains the cluster secret, for admin requests (default: $ARGOSY_SECRET_FILE)")
+    private @Nullable Path secretFile;
+
+    @Option(
+            names = "--timeout",
+            paramLabel = "DURATION",
+            converter = DurationConverter.class,
+            description = "Maximum time to wait for the cluster, such as 500ms, 10s or 2m (default: 10s)")
+    private @Nullable Duration timeout;
+
+    @Mixin
+    private final TlsOptions tls = new TlsOptions(option -> defaults().of(option));
+
+    @Option(
+            names = "--user",
+            paramLabel = "NAME",
+            description =
+                    "User to authenticate as. Admin commands require either a user or the cluster secret (default:"
+                            + " $ARGOSY_USER)")
+    private @Nullable String user;
+
+    @Option(
+            names = "--user-secret-file",
+            paramLabel = "FILE",
+            description = "File that contains the user's secret (default: $ARGOSY_USER_SECRET_FILE)")
+    private @Nullable Path userSecretFile;
+
+    @Option(
+            names = "--profile",
+            paramLabel = "NAME",
+            description = "Profile to read connection options from. With this option, the ARGOSY_* connection"
+                    + " variables are ignored (default: $ARGOSY_PROFILE, then the profile selected with 'argosy"
+                    + " profile use')")
+    @SuppressWarnings("UnusedVariable") // Read through picocli by Defaults.
+    private @Nullable String profile;
+
+    private @Nullable ConnectionDefaults defaults;
+
+    private String namespace = "";
+
+    /** Whether the check that explains a slow connection to the user has been scheduled. */
+    private boolean watched;
+
+    /** The options of a command; empty if the command does not contact a cluster. */
+    public static Optional<ClusterConnectionOptions> of(CommandSpec command) {
+        return command.mixins().values().stream()
+                .map(CommandSpec::userObject)
+                .filter(ClusterConnectionOptions.class::isInstance)
+                .map(ClusterConnectionOptions.class::cast)
+                .findFirst();
+    }
+
+    /** The error for an admin command without credentials. A stopped local cluster is the most likely cause. */
+    private CommandFailure missingCredentials() {
+        String required = "requires the cluster secret or a user. For the cluster secret, pass --secret-file or set"
+                + " ARGOSY_SECRET_FILE; use the file named by the servers' 'secretFile' setting. For a user,"
+                + " pass --user and --user-secret-file. A --profile can supply either";
+        if (defaults().selectsCluster()) {
+            return CommandFailure.usage("this command " + required);
+        }
+        return CommandFailure.usage(RootCommandOptions.environmentOf(command())
+                .profiles()
+                .flatMap(ProfileStore::stopped)
+                .map(stopped -> "no cluster is running for profile '" + stopped.name() + "' (data in "
+                        + stopped.runsIn().orElseThrow()
+                        + "). Start that cluster again. To use another cluster, pass --profile, or pass --endpoints"
+                        + " and --secret-file")
+                .orElse("this command " + required + ". To start a local cluster, run 'argosy dev'"));
+    }
+
+    /**
+     * Returns the option defaults. They are resolved once, so that a running command keeps its cluster if another
+     * profile is selected.
+     */
+    public ConnectionDefaults defaults() {
+        if (defaults == null) {
+            defaults = ConnectionDefaults.of(command(), RootCommandOptions.environmentOf(command()));
+        }
+        return defaults;
+    }
+
+    /** Returns a description of the target cluster, for use in messages. */
+    public String cluster() {
+        return "the cluster at " + endpoints()
+                + defaults().profile().map(name -> " (profile " + name + ")").orElse("");
+    }
+
+    public String endpoints() {
+        return Optional.ofNullable(endpoints)
+                .or(() -> fromMain(RootCommandOptions::endpoints).filter(text -> !text.isBlank()))
+                .or(() -> defaults().of("endpoints"))
+                .orElse(ENDPOINTS_DEFAULT);
+    }
+
+    /** Returns the cluster secret file. Empty if none is configured, or if the command runs for a console user. */
+    public Optional<Path> secretFile() {
+
+        return Optional.ofNullable(secretFile)
+                .or(() -> defaults().of("secret-file").map(Path::of));
+    }
+
+    private Optional<String> user() {
+        return Optional.ofNullable(user)
+                .or(() -> fromMain(RootCommandOptions::user))
+                .or(() -> defaults().of("user"));
+    }
+
+    private Optional<Path> userSecretFile() {
+        return Optional.ofNullable(userSecretFile)
+                .or(() -> fromMain(RootCommandOptions::userSecretFile))
+                .or(() -> defaults().of("user-secret-file").map(Path::of));
+    }
+
+    /** Returns the user credential for sending and receiving, and for admin requests if there is no cluster secret. */
+    private Optional<UserCredential> credential() {
+        return user().map(name -> new UserCredential(name, secretOf(name)));
+    }
+
+    /** Returns whether the command has credentials for admin requests: the cluster secret or a user. */
+    public boolean isOperator() {
+        return secretFile().isPresent() || user().isPresent();
+    }
+
+    /**
+     * Explains that an empty list may be due to permissions, because a user sees only the resources that it may
+     * describe.
+     */
+    public void noteIfEmptyForUser(List<?> items) {
+        if (items.isEmpty() && secretFile().isEmpty() && isOperator()) {
+            note("argosy: the list is empty, but it includes only resources for which this user has the"
+                    + " describe permission. 'argosy user whoami' shows the user's permissions");
+        }
+    }
+
+    private String secretOf(String name) {
+        Path file = userSecretFile()
+                .orElseThrow(() -> CommandFailure.usage(
+                        "user '" + name + "' needs a secret: pass --user-secret-file or set ARGOSY_USER_SECRET_FILE"));
+        try {
+            String secret = UserSecretFile.read(file);
+            CommandFailure.usageIf(secret.isEmpty(), "the file with the user's secret is empty: " + file);
+            return secret;
+        } catch (IOException e) {
+            throw CommandFailure.usage("cannot read the user's secret in " + file + ": " + FileErrorText.of(e));
+        }
+    }
+
+    private <T> Optional<T> fromMain(Function<RootCommandOptions, Optional<T>> given) {
+        return RootCommandOptions.of(command()).flatMap(given);
+    }
+
+    /** Sets the namespace of the producers and consumers that this command creates. */
+    public void namespace(String name) {
+        namespace = name;
+    }
+
+    public Duration timeout() {
+        return timeout == null ? ClusterConnectionConfig.TIMEOUT_DEFAULT : timeout;
+    }
+
+    /** Sets a longer default timeout, which applies unless {@code --timeout} was given. */
+    public void timeoutUnlessGiven(Duration longer) {
+        timeout = givenTimeout().orElse(longer);
+    }
+
+    /** Returns the value of {@code --timeout}, or empty if the option was not given. */
+    public Optional<Duration> givenTimeout() {
+        return Optional.ofNullable(timeout);
+    }
+
+    /** Returns the effective connection, login and TLS options, keyed by long name without leading dashes. */
+    public Map<String, String> clusterOptions() {
+        Map<String, String> options = new LinkedHashMap<>();
+        options.put("endpoints", endpoints());
+        secretFile().ifPresent(file -> options.put("secret-file", file.toString()));
+        user().ifPresent(name -> options.put("user", name));
+        userSecretFile().ifPresent(file -> options.put("user-secret-file", file.toString()));
+        options.putAll(tls.options());
+        return options;
+    }
+
+    public ClusterConnectionConfig access() {
+        Optional<PemFiles> certificate =
+                tls.certificate().map(files -> new PemFiles(files.certificateChain(), files.key()));
+        var encryption = new ClusterConnectionConfig.Tls(
+                tls.isOn(), tls.isInsecure(), tls.authority(), certificate, tls.problem());
+        return new ClusterConnectionConfig(
+                endpoints(),
+                defaults().profile(),
+                namespace,
+                timeout(),
+                secretFile(),
+                this::credential,
+                encryption,
+                this);
+    }
+
+    public RetryingClusterClient client() {
+        return access().client();
+    }
+
+    /** Fails with a usage error if the TLS options are inconsistent. */
+    public void validateTls() {
+        CommandFailure.usageIf(tls.problem());
+    }
+
+    /**
+     * Schedules a reachability check after one second, so that a command that cannot connect does not appear to hang.
+     */
+    @Override
+    public void connecting() {
+        if (watched || !output().isTable()) {
+            return;
+        }
+        watched = true;
+        CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS)
+                .execute(() -> EndpointProbe.problem(endpoints()).ifPresent(this::retrying));
+    }
+
+    @Override
+    public void retrying(String problem) {
+        if (output().isTable()) {
+            note("argosy: " + problem + "; retrying for " + Durations.format(timeout()));
+        }
+    }
+
+    public AdminClient admin() {
+        return admin(timeout());
+    }
+
+    public AdminClient admin(Duration time) {
+        if (!isOperator()) {
+            throw missingCredentials();
+        }
+        return AdminClient.open(access(), time);
+    }
+
+    public <R extends QueryResult> R run(ClusterQuery.Admin<R> query, BrokerGroupFanOut each) {
+        try (AdminClient admin = admin()) {
+            return query.run(admin, each);
+        }
+    }
+}

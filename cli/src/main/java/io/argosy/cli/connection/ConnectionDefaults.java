@@ -1,0 +1,108 @@
+package io.argosy.cli.connection;
+
+import io.argosy.benchmarks.OptionDefaults;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+
+/**
+ * Supplies values for omitted connection options, first from environment variables and then from a profile.
+ *
+ * <p>Credentials for one cluster must not be sent to another. A command with an explicit address therefore uses no
+ * profile unless {@code --profile} names one, and {@code --profile} disables the environment variables.
+ */
+public final class ConnectionDefaults implements OptionDefaults {
+
+    /**
+     * For each profile option, the explicit options that suppress it. The profile's value would otherwise override
+     * them, or belong to another user.
+     */
+    private static final Map<String, List<String>> SUPPRESSED_BY = Map.of(
+            "secret-file", List.of("user", "tls-certificate"),
+            "user", List.of("tls-certificate"),
+            "user-secret-file", List.of("user", "tls-certificate"),
+            "tls-insecure", List.of("tls-ca"));
+
+    private final CommandSpec command;
+    private final OptionDefaults environment;
+    private final Optional<ConnectionProfile> profile;
+
+    private ConnectionDefaults(CommandSpec command, OptionDefaults environment, Optional<ConnectionProfile> profile) {
+        this.command = command;
+        this.environment = environment;
+        this.profile = profile;
+    }
+
+    /** Resolves the defaults for a parsed command. */
+    static ConnectionDefaults of(CommandSpec command, CliEnvironment around) {
+        OptionDefaults environment = OptionDefaults.in(around.environment());
+        Optional<String> named = OptionDefaults.given(command, "profile");
+        if (named.isPresent() && !named.get().equals(ProfileStore.NONE)) {
+            return new ConnectionDefaults(
+                    command,
+                    OptionDefaults.in(Map.of()),
+                    Optional.of(around.requireProfiles().readForUse(named.get())));
+        }
+        boolean without = named.isPresent()
+                || hasExplicitAddress(command)
+                || environment.of("endpoints").isPresent();
+        return new ConnectionDefaults(
+                command,
+                environment,
+                without
+                        ? Optional.empty()
+                        : around.current().map(name -> around.requireProfiles().readForUse(name)));
+    }
+
+    /**
+     * Returns whether the command line gives a server address, with {@code --endpoints} or a required {@code --admin}.
+     */
+    private static boolean hasExplicitAddress(CommandSpec command) {
+        OptionSpec admin = command.findOption("--admin");
+        return OptionDefaults.given(command, "endpoints").isPresent() || (admin != null && admin.required());
+    }
+
+    @Override
+    public Optional<String> of(String option) {
+        return environment.of(option).or(() -> ofProfile(option));
+    }
+
+    private Optional<String> ofProfile(String option) {
+        boolean givesWay = SUPPRESSED_BY.getOrDefault(option, List.of()).stream()
+                .anyMatch(other -> OptionDefaults.given(command, other)
+                        .or(() -> environment.of(other))
+                        .isPresent());
+        return givesWay ? Optional.empty() : profile.map(used -> used.options().get(option));
+    }
+
+    /** Returns whether an option, an environment variable or a profile gives the cluster's address. */
+    boolean selectsCluster() {
+        return hasExplicitAddress(command) || of("endpoints").isPresent();
+    }
+
+    /** Returns the name of the profile in use, if any. */
+    public Optional<String> profile() {
+        return profile.map(ConnectionProfile::name);
+    }
+
+    /**
+     * Returns the source of an option's value, for display: the command line, an environment variable, a profile or the
+     * default.
+     */
+    public String origin(String option) {
+        if (OptionDefaults.given(command, option)
+                .filter(value -> !value.equals("false"))
+                .isPresent()) {
+            return "option";
+        }
+        if (environment.of(option).isPresent()) {
+            return OptionDefaults.variable(option);
+        }
+        return ofProfile(option)
+                .flatMap(value -> profile())
+                .map("profile "::concat)
+                .orElse("default");
+    }
+}

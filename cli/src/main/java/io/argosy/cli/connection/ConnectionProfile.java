@@ -1,0 +1,158 @@
+package io.argosy.cli.connection;
+
+import com.fasterxml.jackson.databind.node.TextNode;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.FileErrorText;
+import io.argosy.client.internal.HostPort;
+import io.argosy.server.config.ConfigException;
+import io.argosy.server.config.YamlFile;
+import io.argosy.wire.text.TextFileDecoder;
+import java.io.IOException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * A named set of connection options for one cluster. A profile stores the paths of secret files, never the secrets.
+ *
+ * @param options the values by long option name without leading dashes; always contains {@code endpoints}
+ * @param runsIn for a cluster started by {@code argosy dev} or {@code cluster.sh}, the directory with a NAME.pid file
+ *     for each process
+ */
+public record ConnectionProfile(String name, Map<String, String> options, Optional<Path> runsIn) {
+
+    /** The options that a profile can hold, in the order in which they are written and shown. */
+    public static final List<String> OPTIONS = List.of(
+            "endpoints",
+            "secret-file",
+            "user",
+            "user-secret-file",
+            "tls",
+            "tls-ca",
+            "tls-insecure",
+            "tls-certificate",
+            "tls-key");
+
+    /** The options whose values are file paths. */
+    public static final Set<String> FILES =
+            Set.of("secret-file", "user-secret-file", "tls-ca", "tls-certificate", "tls-key");
+
+    private static final Set<String> FLAGS = Set.of("tls", "tls-insecure");
+    private static final String RUNS_IN = "runs-in";
+
+    /**
+     * Validates the options.
+     *
+     * @throws IllegalArgumentException if an option is missing or invalid
+     */
+    public ConnectionProfile {
+        options = Map.copyOf(options);
+        if (!options.containsKey("endpoints")) {
+            throw new IllegalArgumentException("'endpoints' is missing");
+        }
+        HostPort.parseList(options.get("endpoints"));
+        for (String flag : FLAGS) {
+            if (!Set.of("true", "false")
+                    .contains(options.getOrDefault(flag, "false").toLowerCase(Locale.ROOT))) {
+                throw new IllegalArgumentException("the profile setting '" + flag + "' must be true or false");
+            }
+        }
+    }
+
+    public String endpoints() {
+        return options.getOrDefault("endpoints", "");
+    }
+
+    /**
+     * Reads a profile. Relative paths are resolved against the file's directory, and {@code ~/} against the home
+     * directory.
+     *
+     * @throws CommandFailure if the file is unreadable or invalid
+     */
+    static ConnectionProfile read(String name, Path file, Path home) {
+        List<String> keys = new ArrayList<>(OPTIONS);
+        keys.add(RUNS_IN);
+        try {
+            Map<String, String> values = new HashMap<>(
+                    YamlFile.parse(file.toString(), TextFileDecoder.read(file)).texts(keys));
+            values.values().removeIf(String::isBlank);
+            values.replaceAll((key, text) -> FILES.contains(key) ? path(text, file, home) : text);
+            Optional<Path> runsIn = Optional.ofNullable(values.remove(RUNS_IN)).map(Path::of);
+            return new ConnectionProfile(name, values, runsIn);
+        } catch (IOException e) {
+            throw CommandFailure.usage("cannot read the profile " + file + ": " + FileErrorText.of(e));
+        } catch (ConfigException e) {
+            throw CommandFailure.usage(e.problems().get(0));
+        } catch (IllegalArgumentException e) {
+            throw CommandFailure.usage(file + ": "
+                    + (e instanceof InvalidPathException
+                            ? "the profile contains an invalid file path; correct the paths in the profile"
+                            : e.getMessage()));
+        }
+    }
+
+    private static String path(String text, Path file, Path home) {
+        return (text.startsWith("~/") ? home.resolve(text.substring(2)) : file.resolveSibling(text)).toString();
+    }
+
+    /** Returns the content of the profile's YAML file. */
+    String yaml() {
+        StringBuilder text = new StringBuilder();
+        OPTIONS.stream().filter(options::containsKey).forEach(key -> line(text, key, options.getOrDefault(key, "")));
+        runsIn.ifPresent(folder -> line(text, RUNS_IN, folder.toString()));
+        return text.toString();
+    }
+
+    /** Appends one YAML entry. Strings are quoted as JSON, which is also valid YAML. */
+    private static void line(StringBuilder text, String key, String value) {
+        text.append(key)
+                .append(": ")
+                .append(FLAGS.contains(key) ? value : new TextNode(value))
+                .append('\n');
+    }
+
+    /**
+     * Returns whether the profile belongs to a local cluster that has no running process. The processes are checked
+     * each time, because a killed cluster cannot update its profile.
+     */
+    public boolean hasEnded() {
+        return runsIn.filter(folder -> !hasProcess(folder)).isPresent();
+    }
+
+    private static boolean hasProcess(Path folder) {
+        try (DirectoryStream<Path> files = Files.newDirectoryStream(folder, "*.pid")) {
+            for (Path file : files) {
+                if (isServer(file, folder)) {
+                    return true;
+                }
+            }
+            return false;
+        } catch (IOException gone) {
+            return false;
+        }
+    }
+
+    /**
+     * Returns whether the PID belongs to a running server. Checks the command line, because the PID may have been
+     * reused.
+     */
+    private static boolean isServer(Path pidFile, Path folder) throws IOException {
+        try {
+            return ProcessHandle.of(Long.parseLong(Files.readString(pidFile).strip()))
+                    .flatMap(process -> process.info().commandLine())
+                    .filter(words -> words.contains("--config " + folder + "/") || words.contains("ArgosyMain dev"))
+                    .isPresent();
+        } catch (NoSuchFileException | NumberFormatException startsOrStops) {
+            return false;
+        }
+    }
+}

@@ -1,0 +1,255 @@
+package io.argosy.cli.connection;
+
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.FileErrorText;
+import io.argosy.wire.text.TextFileDecoder;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * Stores a user's connection profiles, as one NAME.yaml file each in one directory. Two more files each hold a profile
+ * name. {@code chosen} names the profile that the user selected, which never falls back to the defaults.
+ * {@code started} names a locally started cluster, and applies only while that cluster runs and no profile is chosen.
+ *
+ * <p>All methods throw {@link CommandFailure} if a file cannot be read or written.
+ */
+public final class ProfileStore {
+
+    /** The reserved name that means "use no profile". */
+    public static final String NONE = "none";
+
+    private static final Pattern NAME = Pattern.compile("[\\p{L}\\p{N}][\\p{L}\\p{N}._-]{0,63}");
+    private static final String ENDING = ".yaml";
+    private static final String CHOSEN = "chosen";
+    private static final String STARTED = "started";
+
+    private final Path folder;
+    private final Path home;
+
+    private ProfileStore(Path folder, Path home) {
+        this.folder = folder;
+        this.home = home;
+    }
+
+    /** Returns the profiles in the XDG configuration directory, or empty if the user has no home directory. */
+    public static Optional<ProfileStore> of(Map<String, String> environment, String systemHome) {
+        Optional<Path> home = absolute(environment.getOrDefault("HOME", "")).or(() -> absolute(systemHome));
+        return absolute(environment.getOrDefault("XDG_CONFIG_HOME", ""))
+                .or(() -> home.map(path -> path.resolve(".config")))
+                .map(config -> new ProfileStore(config.resolve("argosy"), home.orElse(config)));
+    }
+
+    private static Optional<Path> absolute(String text) {
+        return Optional.of(Path.of(text)).filter(Path::isAbsolute);
+    }
+
+    /** Returns the path of the profile's file, which need not exist. */
+    public Path file(String name) {
+        CommandFailure.usageIf(
+                !isName(name),
+                "invalid profile name '" + name + "': use up to 64 letters, digits, '.', '_' and '-'. The name '" + NONE
+                        + "' is reserved");
+        return folder.resolve(name + ENDING);
+    }
+
+    private static boolean isName(String name) {
+        return NAME.matcher(name).matches() && !name.equals(NONE);
+    }
+
+    /** Returns the profile names in alphabetical order. */
+    public List<String> names() {
+        if (!Files.isDirectory(folder)) {
+            return List.of();
+        }
+        try (Stream<Path> files = Files.list(folder)) {
+            return files.map(file -> file.getFileName().toString())
+                    .filter(name -> name.endsWith(ENDING))
+                    .map(name -> name.substring(0, name.length() - ENDING.length()))
+                    .filter(ProfileStore::isName)
+                    .sorted()
+                    .toList();
+        } catch (IOException e) {
+            throw CommandFailure.failed("cannot read the profiles in " + folder + ": " + FileErrorText.of(e));
+        }
+    }
+
+    /** Reads a profile, whether or not its cluster is running. */
+    public ConnectionProfile read(String name) {
+        return ConnectionProfile.read(name, existing(name), home);
+    }
+
+    private Path existing(String name) {
+        Path file = file(name);
+        CommandFailure.usageIf(
+                !Files.exists(file),
+                "there is no profile '" + name + "' in " + folder
+                        + "; 'argosy profile list' lists the profiles, and 'argosy profile use' selects one");
+        return file;
+    }
+
+    /**
+     * Reads a profile for connecting. Fails if its local cluster has stopped, because another cluster may now use the
+     * same address.
+     */
+    ConnectionProfile readForUse(String name) {
+        ConnectionProfile profile = read(name);
+        if (profile.hasEnded()) {
+            throw CommandFailure.unreachable("the cluster of profile '" + name + "' is not running (data in "
+                    + profile.runsIn().orElseThrow()
+                    + "); start it again, or select another profile with 'argosy profile use'");
+        }
+        return profile;
+    }
+
+    /** Returns the name of the profile that commands use by default. */
+    public Optional<String> current() {
+        return nameIn(CHOSEN).or(() -> nameIn(STARTED).filter(this::runs));
+    }
+
+    /** The profile of the local cluster that commands used by default, if that cluster has stopped. */
+    Optional<ConnectionProfile> stopped() {
+        return nameIn(STARTED).flatMap(this::local).filter(ConnectionProfile::hasEnded);
+    }
+
+    private boolean runs(String name) {
+        return local(name).filter(profile -> !profile.hasEnded()).isPresent();
+    }
+
+    private boolean hasEnded(String name) {
+        return local(name).filter(ConnectionProfile::hasEnded).isPresent();
+    }
+
+    /** Returns the profile if it is valid and belongs to a locally started cluster. */
+    private Optional<ConnectionProfile> local(String name) {
+        try {
+            return Optional.of(read(name)).filter(profile -> profile.runsIn().isPresent());
+        } catch (CommandFailure goneOrWrong) {
+            return Optional.empty();
+        }
+    }
+
+    /**
+     * Selects the default profile.
+     *
+     * @param name the profile's name, or {@link #NONE} to use no profile
+     */
+    public void choose(String name) {
+        if (name.equals(NONE)) {
+            delete(folder.resolve(CHOSEN));
+            delete(folder.resolve(STARTED));
+        } else {
+            write(folder.resolve(CHOSEN), read(name).name() + "\n");
+        }
+    }
+
+    /** Saves the profile, replacing any profile with the same name. */
+    public void save(ConnectionProfile profile) {
+        write(file(profile.name()), profile.yaml());
+    }
+
+    /** Deletes the profile, and deselects it if it is the default. */
+    public void remove(String name) {
+        Path file = existing(name);
+        for (String choice : List.of(CHOSEN, STARTED)) {
+            if (nameIn(choice).equals(Optional.of(name))) {
+                delete(folder.resolve(choice));
+            }
+        }
+        delete(file);
+    }
+
+    /**
+     * Saves the profile of a newly started local cluster, and makes it the default unless that would redirect commands
+     * away from another cluster.
+     *
+     * @param wanted the profile; its name gets a numeric suffix if a saved profile or another running cluster has that
+     *     name
+     * @param defaultIsTaken whether a cluster is listening at the default address
+     * @return the name under which the profile was saved
+     */
+    public String saveStarted(ConnectionProfile wanted, BooleanSupplier defaultIsTaken) {
+        try (FileChannel lock = FileChannel.open(
+                Files.createDirectories(folder).resolve(".lock"),
+                StandardOpenOption.CREATE,
+                StandardOpenOption.WRITE)) {
+            lock.lock(); // Clusters that start at the same moment must not take the same name.
+            String name = nameFor(wanted);
+            boolean chosenHasEnded = nameIn(CHOSEN).filter(this::hasEnded).isPresent();
+            Optional<String> before = nameIn(STARTED).filter(this::runs);
+            save(new ConnectionProfile(name, wanted.options(), wanted.runsIn()));
+            if (chosenHasEnded) {
+                choose(name);
+            }
+            if (wanted.endpoints().equals(ClusterConnectionOptions.ENDPOINTS_DEFAULT)) {
+                write(folder.resolve(STARTED), name + "\n");
+            } else if (before.isEmpty() || before.get().equals(name)) {
+                if (defaultIsTaken.getAsBoolean()) {
+                    delete(folder.resolve(STARTED));
+                } else {
+                    write(folder.resolve(STARTED), name + "\n");
+                }
+            }
+            return name;
+        } catch (IOException e) {
+            throw cannotWrite(folder, e);
+        }
+    }
+
+    private String nameFor(ConnectionProfile wanted) {
+        List<String> names = names();
+        for (String name : names) {
+            if (local(name).flatMap(ConnectionProfile::runsIn).equals(wanted.runsIn())) {
+                return name;
+            }
+        }
+        String name = wanted.name();
+        for (int number = 2; names.contains(name) && !hasEnded(name); number++) {
+            name = wanted.name() + "-" + number;
+        }
+        return name;
+    }
+
+    private Optional<String> nameIn(String choice) {
+        Path file = folder.resolve(choice);
+        try {
+            return Files.exists(file)
+                    ? Optional.of(TextFileDecoder.read(file).strip()).filter(name -> !name.isEmpty())
+                    : Optional.empty();
+        } catch (IOException e) {
+            throw CommandFailure.usage("cannot read " + file + ": " + FileErrorText.of(e));
+        }
+    }
+
+    /** Replaces the file atomically, so that a concurrent command reads either the old or the new content. */
+    private void write(Path file, String text) {
+        Path aside = folder.resolve("." + ProcessHandle.current().pid() + ".new");
+        try {
+            Files.createDirectories(folder);
+            Files.move(Files.writeString(aside, text), file, StandardCopyOption.ATOMIC_MOVE);
+        } catch (IOException e) {
+            throw cannotWrite(file, e);
+        }
+    }
+
+    private static void delete(Path file) {
+        try {
+            Files.deleteIfExists(file);
+        } catch (IOException e) {
+            throw CommandFailure.failed("cannot delete " + file + ": " + FileErrorText.of(e));
+        }
+    }
+
+    private static CommandFailure cannotWrite(Path where, IOException failure) {
+        return CommandFailure.failed("cannot write " + where + ": " + FileErrorText.of(failure));
+    }
+}

@@ -1,0 +1,47 @@
+package io.argosy.cli.connection;
+
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+import picocli.CommandLine;
+
+/**
+ * The subcommand that a list of command-line arguments selects.
+ *
+ * @param name the leading arguments that name the command, such as {@code topic create}
+ * @param arguments the remaining arguments
+ */
+public record ResolvedSubcommand(CommandLine command, List<String> name, List<String> arguments) {
+
+    public ResolvedSubcommand {
+        name = List.copyOf(name);
+        arguments = List.copyOf(arguments);
+    }
+
+    /**
+     * Resolves the subcommand that the arguments select.
+     *
+     * @param program the root command, {@code argosy}
+     */
+    public static ResolvedSubcommand of(CommandLine program, List<String> words) {
+        CommandLine command = program;
+        int depth = 0;
+        while (depth < words.size() && command.getSubcommands().containsKey(words.get(depth))) {
+            command = Objects.requireNonNull(command.getSubcommands().get(words.get(depth++)));
+        }
+        return new ResolvedSubcommand(command, words.subList(0, depth), words.subList(depth, words.size()));
+    }
+
+    /** Returns whether the command accepts the cluster connection options. */
+    public boolean talksToCluster() {
+        return command.getCommandSpec().findOption("--secret-file") != null;
+    }
+
+    /**
+     * Returns the command line with additional options. The options precede the arguments, which may contain
+     * {@code --}.
+     */
+    public String[] with(List<String> options) {
+        return Stream.of(name, options, arguments).flatMap(List::stream).toArray(String[]::new);
+    }
+}

@@ -1,0 +1,64 @@
+package io.argosy.cli.connection;
+
+import io.argosy.benchmarks.OptionDefaults;
+import java.nio.file.Path;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+
+/** The options of the root command, which precede the subcommand, as in {@code argosy -e HOST:PORT topic list}. */
+public abstract class RootCommandOptions implements OptionDefaults.Source {
+
+    private final CliEnvironment surroundings;
+
+    @Option(
+            names = {"-e", "--endpoints"},
+            paramLabel = "HOST:PORT[,...]",
+            description = "Addresses of name servers or brokers")
+    private @Nullable String endpoints;
+
+    @Option(names = "--user", paramLabel = "NAME", description = "User to authenticate as")
+    private @Nullable String user;
+
+    @Option(names = "--user-secret-file", paramLabel = "FILE", description = "File that contains the user's secret")
+    private @Nullable Path userSecretFile;
+
+    @Option(names = "--profile", paramLabel = "NAME", description = "Profile to read connection options from")
+    @SuppressWarnings("UnusedVariable") // Read through picocli by Defaults.
+    private @Nullable String profile;
+
+    protected RootCommandOptions(CliEnvironment surroundings) {
+        this.surroundings = surroundings;
+    }
+
+    /** Returns the environment variables and profiles of the command line that contains the command. */
+    public static CliEnvironment environmentOf(CommandSpec command) {
+        return of(command).map(main -> main.surroundings).orElseGet(CliEnvironment::embedded);
+    }
+
+    @Override
+    public final OptionDefaults defaultsOf(CommandSpec command) {
+        return ConnectionDefaults.of(command, surroundings);
+    }
+
+    /**
+     * Returns the root options of the command line that contains the command. Empty if the root is not {@code argosy},
+     * as in some tests.
+     */
+    public static Optional<RootCommandOptions> of(CommandSpec command) {
+        return command.root().userObject() instanceof RootCommandOptions main ? Optional.of(main) : Optional.empty();
+    }
+
+    final Optional<String> endpoints() {
+        return Optional.ofNullable(endpoints);
+    }
+
+    final Optional<String> user() {
+        return Optional.ofNullable(user);
+    }
+
+    final Optional<Path> userSecretFile() {
+        return Optional.ofNullable(userSecretFile);
+    }
+}

@@ -1,0 +1,33 @@
+package io.argosy.cli.connection;
+
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.BrokerGroupFanOut;
+import io.argosy.client.ClusterDescription.Group;
+import picocli.CommandLine.Mixin;
+
+/**
+ * The base class of commands that target one broker group: the group named by {@code --broker-group}, or the cluster's
+ * only group.
+ */
+public abstract class SingleBrokerGroupCommand extends ClusterClientCommand implements Runnable {
+
+    @Mixin
+    private final BrokerGroupOption brokerGroup = new BrokerGroupOption();
+
+    @Override
+    public final void run() {
+        validateArgs();
+        try (AdminClient admin = common.admin()) {
+            run(admin, selectGroup(admin, brokerGroup.each(common::note)));
+        }
+    }
+
+    protected Group selectGroup(AdminClient admin, BrokerGroupFanOut each) {
+        return AdminClient.requireSingle(each.groups(admin));
+    }
+
+    /** Validates the arguments before the cluster is contacted. */
+    protected void validateArgs() {}
+
+    protected abstract void run(AdminClient admin, Group where);
+}

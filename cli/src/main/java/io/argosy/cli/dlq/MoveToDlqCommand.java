@@ -1,0 +1,102 @@
+package io.argosy.cli.dlq;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.BrokerGroupFanOut;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.format.ControlCharEscaper;
+import io.argosy.admin.format.JsonDocuments;
+import io.argosy.cli.connection.SingleBrokerGroupCommand;
+import io.argosy.client.ClusterDescription.Group;
+import io.argosy.proto.v1.BuryMessageRequest;
+import io.argosy.proto.v1.BuryMessageResponse;
+import java.util.List;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+
+/** {@code argosy dlq move}: moves one message to the dead-letter queue of a consumer group. */
+@Command(
+        name = "move",
+        description = {
+            "Moves one message to the dead-letter queue of a consumer group, even if it is in flight.",
+            "To find the queue and offset of a failing message, run 'argosy group describe'. To"
+                    + " deliver the message again later, run 'argosy dlq redrive --only-this-group'."
+        },
+        footer = "argosy dlq move billing orders 3 1042")
+final class MoveToDlqCommand extends SingleBrokerGroupCommand {
+
+    @Parameters(index = "0", paramLabel = "GROUP", description = "Name of the consumer group")
+    private String group = "";
+
+    @Parameters(index = "1", paramLabel = "TOPIC", description = "Name of the topic")
+    private String topic = "";
+
+    @Parameters(index = "2", paramLabel = "QUEUE", description = "Number of the queue that holds the message")
+    private int queue;
+
+    @Parameters(index = "3", paramLabel = "OFFSET", description = "Offset of the message in the queue")
+    private long offset;
+
+    @Override
+    protected void validateArgs() {
+        CommandFailure.usageIf(queue < 0 || offset < 0, "QUEUE and OFFSET must be 0 or more");
+    }
+
+    /** Requires exactly one broker group, because queue numbers are unique only within a broker group. */
+    @Override
+    protected Group selectGroup(AdminClient admin, BrokerGroupFanOut each) {
+        List<Group> places = each.groupsWith(admin, topic);
+        each.requireAll("may have the message");
+        return AdminClient.requireSingle(places);
+    }
+
+    @Override
+    protected void run(AdminClient admin, Group where) {
+        BuryMessageRequest request = BuryMessageRequest.newBuilder()
+                .setGroup(group)
+                .setTopic(topic)
+                .setQueueId(queue)
+                .setOffset(offset)
+                .build();
+        BuryMessageResponse moved = admin.ask(where, stub -> stub.buryMessage(request));
+        common.show("DeadLetterMoved", json(moved, where.name()), () -> text(moved));
+    }
+
+    private ObjectNode json(BuryMessageResponse moved, String where) {
+        ObjectNode body = JsonDocuments.object()
+                .put("name", group)
+                .put("topic", topic)
+                .put("queueId", queue)
+                .put("offset", offset)
+                .put("messageId", moved.getMessageId())
+                .put("messageGroup", moved.getMessageGroup())
+                .put("client", moved.getClientId());
+        if (moved.hasHeldOffset()) {
+            body.put("groupWaitsForOffset", moved.getHeldOffset()).put("groupWaitsForClient", moved.getHeldBy());
+        }
+        return body.put("brokerGroup", where);
+    }
+
+    private String text(BuryMessageResponse moved) {
+        StringBuilder text = new StringBuilder("message " + ControlCharEscaper.shown(moved.getMessageId())
+                + " is now in the dead-letter queue of " + group + System.lineSeparator());
+        if (!moved.getClientId().isEmpty()) {
+            text.append("client ")
+                    .append(ControlCharEscaper.shown(moved.getClientId()))
+                    .append(" received the message last and may still be processing it")
+                    .append(System.lineSeparator());
+        }
+        if (!moved.getMessageGroup().isEmpty()) {
+            text.append("message group ")
+                    .append(ControlCharEscaper.shown(moved.getMessageGroup()))
+                    .append(
+                            moved.hasHeldOffset()
+                                    ? " stays blocked until offset " + moved.getHeldOffset()
+                                            + " is finished. That message was last delivered to client "
+                                            + ControlCharEscaper.shown(moved.getHeldBy())
+                                    : " resumes: its next message can be delivered now")
+                    .append(System.lineSeparator());
+        }
+        return text.toString();
+    }
+}

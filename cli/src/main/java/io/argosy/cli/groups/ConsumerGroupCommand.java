@@ -1,0 +1,150 @@
+package io.argosy.cli.groups;
+
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.BrokerGroupFanOut;
+import io.argosy.admin.BrokerGroupFanOut.GroupResult;
+import io.argosy.admin.change.ConfigureGroup;
+import io.argosy.admin.format.ControlCharEscaper;
+import io.argosy.admin.health.ConsumerConflictIssues;
+import io.argosy.admin.query.DescribeGroup;
+import io.argosy.cli.basics.ParentCommand;
+import io.argosy.cli.connection.MultiBrokerGroupCommand;
+import io.argosy.cli.output.TerminalTable;
+import io.argosy.proto.v1.AbsentFilter;
+import io.argosy.proto.v1.DescribeGroupResponse;
+import io.argosy.proto.v1.GroupFailure;
+import io.argosy.proto.v1.GroupFilter;
+import io.argosy.proto.v1.RefusedFilter;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+
+/** {@code argosy group}: manages consumer groups, including their lag, settings and offsets. */
+@Command(
+        name = "group",
+        description = "Manages consumer groups: their lag, settings and offsets.",
+        subcommands = {
+            ExplainGroupCommand.class,
+            ListGroupsCommand.class,
+            ConsumerGroupCommand.Describe.class,
+            GroupSettingsCommands.Create.class,
+            GroupSettingsCommands.Alter.class,
+            GroupSettingsCommands.Pause.class,
+            GroupSettingsCommands.Resume.class,
+            SeekCommands.Seek.class,
+            SeekCommands.Skip.class,
+            DropFilterCommand.class,
+            DeleteGroupOffsetsCommand.class,
+            DeleteGroupCommand.class,
+            UndeleteGroupCommand.class
+        },
+        footer = {"argosy group list", "argosy group describe billing"})
+public final class ConsumerGroupCommand extends ParentCommand {
+
+    /** {@code argosy group describe}: shows a consumer group's offsets and lag for each queue. */
+    @Command(
+            name = "describe",
+            description = {
+                "Shows the offsets and lag of a consumer group for each queue, in all broker groups.",
+                "Exits with code 5 if a broker group could not be queried."
+            },
+            footer = "argosy group describe billing")
+    static final class Describe extends MultiBrokerGroupCommand {
+        @Parameters(paramLabel = "GROUP", description = "Name of the consumer group")
+        private String name = "";
+
+        @Override
+        protected void run(AdminClient admin, BrokerGroupFanOut each) {
+            DescribeGroup.Result group = new DescribeGroup(name).run(admin, each);
+            common.show(group, () -> text(group));
+        }
+
+        private String text(DescribeGroup.Result group) {
+            long deletedUnread = group.queues().stream()
+                    .mapToLong(row -> row.queue().getDeletedUnread())
+                    .sum();
+            String head = "group " + name + ", lag " + group.lag()
+                    + (deletedUnread == 0 ? "" : ", deleted unread " + deletedUnread) + ", clients: "
+                    + (group.clientIds().isEmpty() ? "none" : String.join(", ", group.clientIds()));
+            String newline = System.lineSeparator();
+            String text = head
+                    + newline
+                    + String.join(newline, notes(group))
+                    + newline
+                    + TerminalTable.of(DescribeGroup.PROGRESS, group.queues());
+            return group.failing().isEmpty()
+                    ? text
+                    : text + newline
+                            + "messages that failed at least once (the first in each queue); in a FIFO topic, each blocks its"
+                            + " message group:" + newline + TerminalTable.of(DescribeGroup.FAILING, group.failing());
+        }
+
+        private Set<String> notes(DescribeGroup.Result group) {
+            Set<String> notes = new LinkedHashSet<>();
+            for (GroupResult<DescribeGroupResponse> part : group.parts()) {
+                DescribeGroupResponse answer = part.answer();
+                notes.add(ConfigureGroup.text(answer.getSettings()));
+                if (answer.hasRemotingMode()) {
+                    notes.add(GroupSettingsCommands.remotingNote(answer.getSettings()));
+                }
+                if (group.conflicts().isEmpty() && !group.broadcasting()) {
+                    notes.addAll(filterNotes(answer.getFiltersList()));
+                }
+                answer.getRefusedFiltersList().forEach(filter -> notes.add(refusedNote(filter)));
+                answer.getAbsentFiltersList().forEach(filter -> notes.add(absentNote(filter)));
+            }
+            group.conflicts().stream()
+                    .flatMap(conflict -> ConsumerConflictIssues.of(name, conflict).stream())
+                    .forEach(trouble ->
+                            notes.add("!! " + ControlCharEscaper.shown(trouble.what()) + " " + trouble.next()));
+            if (group.broadcasting()) {
+                notes.add("broadcasting consumers store their own offsets, so the broker cannot show their lag");
+            }
+            group.failures().forEach(failure -> notes.add(failureNote(failure.counted())));
+            return notes;
+        }
+
+        private static String failureNote(GroupFailure counted) {
+            return "topic " + counted.getTopic() + ": messages waiting for a retry: " + counted.getMessages()
+                    + (counted.getMore() ? " or more" : "") + ", last failure: "
+                    + ControlCharEscaper.shown(counted.getFailure());
+        }
+
+        private static String absentNote(AbsentFilter filter) {
+            return "topic " + filter.getTopic() + ": no consumer since " + Instant.ofEpochMilli(filter.getSinceMillis())
+                    + " for "
+                    + (filter.getSql() ? "SQL " : "tags ") + ControlCharEscaper.shown(filter.getExpression())
+                    + ", pending messages: " + filter.getMessages() + (filter.getMore() ? " or more" : "");
+        }
+
+        /** Describes the filters of each topic, and warns if the consumers of the group use different filters. */
+        private static List<String> filterNotes(List<GroupFilter> filters) {
+            Map<String, List<String>> byTopic = new TreeMap<>();
+            filters.forEach(filter -> byTopic.computeIfAbsent(filter.getTopic(), topic -> new ArrayList<>())
+                    .add((filter.getSql() ? "SQL " : "tags ") + filter.getExpression()));
+            return byTopic.entrySet().stream()
+                    .filter(topic -> !topic.getValue().equals(List.of("tags *")))
+                    .map(topic -> topic.getValue().size() == 1
+                            ? "topic " + topic.getKey() + ": "
+                                    + topic.getValue().get(0)
+                            : "!! topic " + topic.getKey()
+                                    + ": consumers of this consumer group use different filters: "
+                                    + String.join("; ", topic.getValue())
+                                    + ". Use a separate consumer group for each filter")
+                    .toList();
+        }
+
+        private static String refusedNote(RefusedFilter filter) {
+            return "!! topic " + filter.getTopic() + ": client " + ControlCharEscaper.shown(filter.getClientId())
+                    + " receives nothing, because its filter was rejected: " + (filter.getSql() ? "SQL " : "tags ")
+                    + ControlCharEscaper.shown(filter.getExpression()) + ": "
+                    + ControlCharEscaper.shown(filter.getReason());
+        }
+    }
+}

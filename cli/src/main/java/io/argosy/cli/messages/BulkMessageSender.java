@@ -1,0 +1,287 @@
+package io.argosy.cli.messages;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.argosy.admin.CliExitCodes;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.format.JsonDocuments;
+import io.argosy.admin.format.TextFormatting;
+import io.argosy.cli.messages.InputLineReader.Line;
+import io.argosy.cli.output.ProgressLine;
+import io.argosy.cli.output.ResultPrinter;
+import io.argosy.client.ArgosyException;
+import io.argosy.client.Message;
+import io.argosy.client.Producer;
+import io.argosy.client.SendReceipt;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.NavigableSet;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Function;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends many messages asynchronously, and tracks how many were acknowledged and at which line an interrupted import can
+ * resume. One thread sends; another thread may call {@link #stop}.
+ */
+final class BulkMessageSender {
+
+    /** The number of failed messages after which sending stops. */
+    private static final int FAILURES_MAX = 1000;
+
+    /** The maximum number of ranges of failed lines in the text report. */
+    private static final int RANGES_SHOWN = 20;
+
+    /** How long {@link #stop} waits for the responses to in-flight sends. */
+    private static final long STOP_SECONDS = 5;
+
+    /** The source of the lines to send. */
+    interface BodySource {
+        /** Returns the next line, or empty at the end of the input. */
+        Optional<Line> next() throws IOException;
+    }
+
+    private record FailedSend(long ordinal, long line, Throwable cause) {}
+
+    private final LongAdder acknowledged = new LongAdder();
+    private final LongAdder failed = new LongAdder();
+    private final AtomicReference<@Nullable FailedSend> firstFailure = new AtomicReference<>();
+    /** The numbers of the failed lines. Bounded by {@link #FAILURES_MAX} plus the sends in flight at that point. */
+    private final NavigableSet<Long> failedLines = new ConcurrentSkipListSet<>();
+
+    private final boolean numbered;
+
+    private volatile long sent;
+    /** The number of the last input line that was processed. */
+    private volatile long lastLine;
+
+    private volatile boolean stopped;
+    /** Why sending stopped before the end of the input, or empty if it did not. */
+    private String endedEarly = "";
+
+    /**
+     * Creates a sender.
+     *
+     * @param numbered whether the messages come from a file, so that reports include line numbers
+     */
+    BulkMessageSender(boolean numbered, long linesSkipped) {
+        this.numbered = numbered;
+        this.lastLine = linesSkipped;
+    }
+
+    /**
+     * Sends all lines, and returns once every send has been acknowledged or has failed.
+     *
+     * @param pace the rate limiter, called before each send with the number of messages sent so far
+     */
+    void send(
+            Producer producer,
+            BodySource bodies,
+            Function<byte[], Message> messages,
+            LongConsumer pace,
+            ProgressLine progress) {
+        try {
+            Optional<Line> next = bodies.next();
+            while (next.isPresent() && !stopped && endedEarly.isEmpty()) {
+                Line line = next.get();
+                pace.accept(sent);
+                long ordinal = sent + 1;
+                sent = ordinal;
+                lastLine = line.lastNumber();
+                CompletableFuture<SendReceipt> outcome = send(producer, messages, line);
+                var unused = outcome.whenComplete((receipt, failure) -> {
+                    if (failure == null) {
+                        acknowledged.increment();
+                        progress.add(1);
+                    } else {
+                        failed(new FailedSend(ordinal, line.number(), cause(failure)));
+                    }
+                });
+                if (outcome.isCompletedExceptionally() && isOutage(outcome)) {
+                    endedEarly = "the cluster is not accepting messages";
+                } else if (failed.sum() >= FAILURES_MAX) {
+                    endedEarly = "too many messages failed";
+                }
+                next = bodies.next();
+            }
+        } catch (IOException e) {
+            endedEarly = String.valueOf(e.getMessage());
+        }
+        producer.flush();
+    }
+
+    private static CompletableFuture<SendReceipt> send(
+            Producer producer, Function<byte[], Message> messages, Line line) {
+        Message message;
+        try {
+            message = message(messages, line);
+        } catch (CommandFailure e) {
+            return CompletableFuture.failedFuture(e); // An invalid line fails only its own message.
+        }
+        return producer.sendAsync(message);
+    }
+
+    /**
+     * Converts a line into a message.
+     *
+     * @throws CommandFailure if the line is too long or invalid
+     */
+    static Message message(Function<byte[], Message> messages, Line line) {
+        if (line.isTooLong()) {
+            throw CommandFailure.usage("the line has " + TextFormatting.number(line.sizeBytes())
+                    + " bytes, but the maximum message size is " + TextFormatting.number(line.bytes().length));
+        }
+        return messages.apply(line.bytes());
+    }
+
+    private static Throwable cause(Throwable failure) {
+        return failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
+    }
+
+    private void failed(FailedSend failure) {
+        failed.increment();
+        failedLines.add(failure.line());
+        firstFailure.accumulateAndGet(
+                failure, (first, other) -> first == null || other.ordinal() < first.ordinal() ? other : first);
+    }
+
+    /** Returns whether the send failed because the cluster is unavailable, so that further sends would time out too. */
+    private static boolean isOutage(CompletableFuture<SendReceipt> failed) {
+        return failed.handle((receipt, failure) -> cause(failure) instanceof ArgosyException known && known.retryable())
+                .getNow(false);
+    }
+
+    long acknowledged() {
+        return acknowledged.sum();
+    }
+
+    /** Returns the error of the first failed message, if it came from the broker or the client library. */
+    Optional<ArgosyException> firstFailure() {
+        FailedSend first = firstFailure.get();
+        return first != null && first.cause() instanceof ArgosyException known ? Optional.of(known) : Optional.empty();
+    }
+
+    int exitCode() {
+        if (failed.sum() == 0 && endedEarly.isEmpty()) {
+            return CliExitCodes.OK;
+        }
+        return acknowledged() == 0 ? CliExitCodes.FAILED : CliExitCodes.PARTIAL;
+    }
+
+    /** Describes the unsent messages and how to resend them. Empty if all messages were sent. */
+    Optional<String> problem() {
+        FailedSend first = firstFailure.get();
+        if (first == null && endedEarly.isEmpty()) {
+            return Optional.empty();
+        }
+        StringBuilder text = new StringBuilder();
+        if (first != null) {
+            text.append(TextFormatting.number(failed.sum()) + " of " + TextFormatting.number(sent)
+                    + " messages failed, the first"
+                    + (numbered ? " at line " + TextFormatting.number(first.line()) : "") + ": "
+                    + first.cause().getMessage());
+        }
+        if (endedEarly.isEmpty()) {
+            text.append(
+                    numbered && acknowledged() > 0
+                            ? ". All other lines were sent; resend only those that failed: " + failedRanges()
+                            : "");
+        } else {
+            text.append(text.isEmpty() ? "" : ". ").append("Stopped: " + endedEarly + ". " + resumeHint());
+        }
+        return Optional.of(text.toString());
+    }
+
+    private String failedRanges() {
+        List<String> lines = ranges(failedLines);
+        return lines.size() <= RANGES_SHOWN
+                ? String.join(", ", lines)
+                : String.join(", ", lines.subList(0, RANGES_SHOWN)) + " and others, which -o json lists";
+    }
+
+    /** Merges consecutive line numbers into ranges, such as {@code 3-7}. */
+    static List<String> ranges(NavigableSet<Long> lines) {
+        List<String> ranges = new ArrayList<>();
+        for (Iterator<Long> next = lines.iterator(); next.hasNext(); ) {
+            long first = next.next();
+            long last = first;
+            while (lines.contains(last + 1)) {
+                last = next.next();
+            }
+            ranges.add(first == last ? Long.toString(first) : first + "-" + last);
+        }
+        return ranges;
+    }
+
+    /** Returns whether {@link #stop} was called, which then reports the progress. */
+    boolean isStopped() {
+        return stopped;
+    }
+
+    /** Stops the sending from another thread, and returns a progress report. */
+    String stop(Producer producer) {
+        stopped = true;
+        try {
+            CompletableFuture.runAsync(producer::flush).get(STOP_SECONDS, TimeUnit.SECONDS);
+        } catch (ExecutionException | TimeoutException e) {
+            // The report lists the unfinished sends as having an unknown outcome.
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        return "Stopped. " + resumeHint();
+    }
+
+    private String resumeHint() {
+        long unknown = sent - acknowledged() - failed.sum();
+        String done = TextFormatting.number(acknowledged()) + " messages were sent and acknowledged"
+                + (unknown > 0 ? ", the outcome of " + TextFormatting.number(unknown) + " is unknown" : "") + ".";
+        if (!numbered || unknown > 0) {
+            return done;
+        }
+        FailedSend first = firstFailure.get();
+        if (first == null) {
+            return done + " To resume: --skip-lines " + lastLine;
+        }
+        long again = acknowledged() - (first.ordinal() - 1);
+        return done + " To resume: --skip-lines " + (first.line() - 1)
+                + (again > 0 ? ", which sends " + TextFormatting.number(again) + " of them again" : "");
+    }
+
+    void report(ResultPrinter output, String topic, ProgressLine progress) {
+        ObjectNode body = JsonDocuments.object()
+                .put("topic", topic)
+                .put("sent", sent)
+                .put("acknowledged", acknowledged())
+                .put("failed", failed.sum())
+                .put("millis", progress.elapsed().toMillis())
+                .put("perSecond", Math.round(progress.perSecond()));
+        if (numbered) {
+            body.put("lines", lastLine);
+            FailedSend first = firstFailure.get();
+            if (first != null) {
+                body.put("firstFailedLine", first.line());
+                ranges(failedLines).forEach(body.putArray("failedLines")::add);
+            }
+        }
+        output.one(
+                "ProduceReport",
+                body,
+                () -> TextFormatting.format(
+                        "sent %,d, acknowledged %,d, failed %,d in %.1f s (%,.0f/s)%n",
+                        sent,
+                        acknowledged(),
+                        failed.sum(),
+                        progress.elapsed().toMillis() / 1000.0,
+                        progress.perSecond()));
+    }
+}

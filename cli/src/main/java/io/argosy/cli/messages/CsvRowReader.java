@@ -1,0 +1,106 @@
+package io.argosy.cli.messages;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.format.TextFormatting;
+import io.argosy.cli.messages.InputLineReader.Line;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/**
+ * Reads the non-empty rows of a CSV file. A row spans several lines if a quoted cell contains line breaks, which are
+ * normalized to LF.
+ */
+final class CsvRowReader implements BulkMessageSender.BodySource {
+
+    /** The {@code sep=} directive that some spreadsheets write before the header row and never display. */
+    private static final Pattern SEP_DIRECTIVE = Pattern.compile("\"?sep=.\"?", Pattern.CASE_INSENSITIVE);
+
+    private final InputLineReader lines;
+    private final char separator;
+    private final int rest;
+
+    /**
+     * Creates a reader.
+     *
+     * @param rest the index of the cell that takes the rest of the line, as in {@link CsvRowParser}
+     */
+    CsvRowReader(InputLineReader lines, char separator, int rest) {
+        this.lines = lines;
+        this.separator = separator;
+        this.rest = rest;
+    }
+
+    /**
+     * Rejects a file that starts with a {@code sep=} directive, because the user probably believes that the header is
+     * line 1.
+     *
+     * @throws CommandFailure if the line is such a directive
+     */
+    static void rejectDirective(Line first) {
+        String text = new String(first.bytes(), ISO_8859_1);
+        CommandFailure.usageIf(
+                SEP_DIRECTIVE.matcher(text).matches(),
+                "line 1 is a spreadsheet directive (" + text
+                        + "), and line 2 is the header row. Skip both lines with --skip-lines 2, or select columns"
+                        + " by header with --columns");
+    }
+
+    @Override
+    public Optional<Line> next() throws IOException {
+        for (Optional<Line> line = lines.next(); line.isPresent(); line = lines.next()) {
+            CsvRowParser cells =
+                    new CsvRowParser(separator, rest).add(line.get().bytes());
+            if (cells.isOpen() && !line.get().isTooLong()) {
+                return Optional.of(whole(lines, line.get(), cells));
+            }
+            if (!isEmpty(line.get().bytes())) {
+                return line;
+            }
+            lines.countEmptyLine();
+        }
+        return Optional.empty();
+    }
+
+    /** Returns whether the row contains only empty cells. */
+    private boolean isEmpty(byte[] line) {
+        for (byte each : line) {
+            if (each != separator && each != ' ' && each != '"') {
+                return false;
+            }
+        }
+        CsvRowParser cells = new CsvRowParser(separator, CsvRowParser.NO_REST).add(line);
+        return cells.problem().isEmpty() && CsvRowParser.areEmpty(cells.values());
+    }
+
+    /**
+     * Reads the remaining lines of a multi-line row, and returns the whole row.
+     *
+     * @param cells the parser that has consumed the first line
+     * @throws IOException if the quoting is malformed, so that the start of the next row is unknown
+     */
+    static Line whole(InputLineReader lines, Line first, CsvRowParser cells) throws IOException {
+        ByteArrayOutputStream row = new ByteArrayOutputStream();
+        row.writeBytes(first.bytes());
+        Line last = first;
+        while (cells.isOpen() && row.size() < InputLineReader.LINE_BYTES_MAX) {
+            Optional<Line> next = lines.nextOrEmpty();
+            if (next.isEmpty() || next.get().isTooLong()) {
+                break;
+            }
+            last = next.get();
+            cells.add(last.bytes());
+            row.write('\n');
+            row.writeBytes(last.bytes());
+        }
+        if (cells.problem().isPresent()) {
+            throw new IOException(TextFormatting.format(
+                    "line %,d cannot be read: %s (read up to line %,d)",
+                    first.number(), cells.problem().get(), last.number()));
+        }
+        return new Line(first.number(), last.number(), row.toByteArray(), row.size());
+    }
+}

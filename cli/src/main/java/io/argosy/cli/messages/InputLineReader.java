@@ -1,0 +1,244 @@
+package io.argosy.cli.messages;
+
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.FileErrorText;
+import io.argosy.admin.format.TextFormatting;
+import io.argosy.wire.name.ShellQuoting;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/**
+ * Reads the lines of a file or of standard input as raw bytes, without decoding them. Lines end with LF, CR LF or CR. A
+ * leading UTF-8 byte order mark is skipped.
+ */
+final class InputLineReader implements AutoCloseable {
+
+    /** The default maximum line length, which equals the maximum message body size. */
+    static final int LINE_BYTES_MAX = 4 << 20;
+
+    private static final int END = -1;
+
+    /**
+     * The input for one message.
+     *
+     * @param number the 1-based line number
+     * @param lastNumber the number of the last line, which differs for a CSV row that spans several lines
+     * @param bytes the content without the line terminator, truncated if the line is too long
+     * @param sizeBytes the length of the line before truncation
+     */
+    @SuppressWarnings("ArrayRecordComponent") // read only, never compared
+    record Line(long number, long lastNumber, byte[] bytes, long sizeBytes) {
+
+        Line(long number, byte[] bytes, long sizeBytes) {
+            this(number, number, bytes, sizeBytes);
+        }
+
+        boolean isTooLong() {
+            return sizeBytes > bytes.length;
+        }
+    }
+
+    private final InputStream in;
+    private final String name;
+    private final int lineBytesMax;
+    private final byte[] buffer = new byte[1 << 16];
+    private int from;
+    private int to;
+    private long number;
+    private long emptyLines;
+    /** The line that was peeked at and not yet consumed. */
+    private Optional<Line> peeked = Optional.empty();
+    /**
+     * Whether the last line ended with CR. A following LF is skipped on the next read, because waiting for it would
+     * delay the line.
+     */
+    private boolean skipLineFeed;
+
+    private InputLineReader(InputStream in, String name, int lineBytesMax) {
+        this.in = in;
+        this.name = name;
+        this.lineBytesMax = lineBytesMax;
+    }
+
+    /**
+     * Opens a file for reading.
+     *
+     * @param file the file, or {@code -} for standard input
+     * @param lineBytesMax the length at which lines are truncated
+     * @throws CommandFailure if the file cannot be opened or is UTF-16
+     */
+    static InputLineReader open(Path file, int lineBytesMax) {
+        boolean standardInput = file.toString().equals("-");
+        String name = standardInput ? "the standard input" : file.toString();
+        if (!standardInput && Files.isDirectory(file)) {
+            throw CommandFailure.usage(name + " is a directory; specify one file, or run: cat "
+                    + ShellQuoting.quoteLast(name) + "/* | argosy produce ... -f -");
+        }
+        try {
+            return of(standardInput ? System.in : Files.newInputStream(file), name, lineBytesMax);
+        } catch (IOException e) {
+            throw CommandFailure.usage("cannot read " + name + ": " + FileErrorText.of(e));
+        }
+    }
+
+    /**
+     * Reads lines from a stream.
+     *
+     * @param name the input's name in error messages
+     */
+    static InputLineReader of(InputStream in, String name, int lineBytesMax) throws IOException {
+        InputLineReader source = new InputLineReader(in, name, lineBytesMax);
+        source.begin();
+        return source;
+    }
+
+    /**
+     * Skips a UTF-8 byte order mark and rejects UTF-16. Waits for more input only if the first bytes could begin a byte
+     * order mark.
+     */
+    private void begin() throws IOException {
+        to = Math.max(0, in.read(buffer));
+        while (to > 0 && to < 3 && (buffer[0] & 0xFF) >= 0xEF) {
+            int count = in.read(buffer, to, buffer.length - to);
+            if (count < 0) {
+                break;
+            }
+            to += count;
+        }
+        if (startsWith(0xEF, 0xBB, 0xBF)) {
+            from = 3;
+        } else if (startsWith(0xFF, 0xFE) || startsWith(0xFE, 0xFF) || looksLikeUtf16()) {
+            throw CommandFailure.usage(name
+                    + " is UTF-16, which is not supported; convert it to UTF-8 first: iconv -f UTF-16 -t UTF-8 FILE |"
+                    + " argosy produce ... -f -");
+        }
+    }
+
+    private boolean startsWith(int... bytes) {
+        for (int i = 0; i < bytes.length; i++) {
+            if (i >= to || (buffer[i] & 0xFF) != bytes[i]) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /** Detects UTF-16 without a byte order mark: in Latin text, every second byte is zero. */
+    private boolean looksLikeUtf16() {
+        if (to < 4) {
+            return false;
+        }
+        boolean little = buffer[0] != 0 && buffer[1] == 0 && buffer[2] != 0 && buffer[3] == 0;
+        boolean big = buffer[0] == 0 && buffer[1] != 0 && buffer[2] == 0 && buffer[3] != 0;
+        return little || big;
+    }
+
+    /**
+     * Returns the next non-empty line, or empty at the end of the input.
+     *
+     * @throws IOException if reading fails; the message contains the line number
+     */
+    Optional<Line> next() throws IOException {
+        Optional<Line> line = nextOrEmpty();
+        while (line.isPresent() && line.get().sizeBytes() == 0) {
+            countEmptyLine();
+            line = nextOrEmpty();
+        }
+        return line;
+    }
+
+    /** Like {@link #next}, but also returns empty lines. */
+    Optional<Line> nextOrEmpty() throws IOException {
+        try {
+            Optional<Line> line = peeked.isPresent() ? peeked : read();
+            peeked = Optional.empty();
+            return line;
+        } catch (IOException e) {
+            throw new IOException(
+                    TextFormatting.format("line %,d of %s cannot be read: %s", number + 1, name, FileErrorText.of(e)),
+                    e);
+        }
+    }
+
+    /** Returns the line that {@link #nextOrEmpty} will return next, without consuming it. */
+    Optional<Line> peekLine() throws IOException {
+        peeked = nextOrEmpty();
+        return peeked;
+    }
+
+    void countEmptyLine() {
+        emptyLines++;
+    }
+
+    /** Returns the number of empty lines that were skipped. */
+    long emptyLines() {
+        return emptyLines;
+    }
+
+    /**
+     * Skips the input up to and including the given line number.
+     *
+     * @throws CommandFailure if the input has fewer lines
+     */
+    void skip(long lines) throws IOException {
+        peeked = peeked.filter(line -> line.number() > lines);
+        while (number < lines) {
+            if (read().isEmpty()) {
+                throw CommandFailure.usage(TextFormatting.format("%s has only %,d lines", name, number));
+            }
+        }
+    }
+
+    private Optional<Line> read() throws IOException {
+        int next = peek();
+        if (next == END) {
+            return Optional.empty();
+        }
+        ByteArrayOutputStream kept = new ByteArrayOutputStream();
+        long size = 0;
+        while (next != END && next != '\n' && next != '\r') {
+            int end = from;
+            while (end < to && buffer[end] != '\n' && buffer[end] != '\r') {
+                end++;
+            }
+            int room = lineBytesMax - kept.size();
+            kept.write(buffer, from, Math.min(room, end - from));
+            size += end - from;
+            from = end;
+            next = peek();
+        }
+        if (next != END) {
+            from++;
+            skipLineFeed = next == '\r';
+        }
+        number++;
+        return Optional.of(new Line(number, kept.toByteArray(), size));
+    }
+
+    private int peek() throws IOException {
+        while (true) {
+            if (from == to) {
+                from = 0;
+                to = Math.max(0, in.read(buffer));
+                if (to == 0) {
+                    return END;
+                }
+            }
+            boolean skip = skipLineFeed && buffer[from] == '\n';
+            skipLineFeed = false;
+            if (!skip) {
+                return buffer[from];
+            }
+            from++;
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        in.close();
+    }
+}

@@ -1,0 +1,89 @@
+package io.argosy.cli.messages;
+
+import io.argosy.client.ArgosyException;
+import io.argosy.client.ReceivedMessage;
+import io.argosy.client.SimpleConsumer;
+import io.argosy.wire.grpc.DaemonThreads;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Holds received messages until they are printed, and keeps extending their invisible duration, because a pager may
+ * block the output for minutes. Each message is finally acknowledged or returned to the consumer group.
+ */
+final class MessageLeaseRenewer implements AutoCloseable {
+
+    /**
+     * How long received messages are hidden from other consumers. If this process is killed, they are redelivered after
+     * this time.
+     */
+    static final Duration INVISIBLE = Duration.ofSeconds(30);
+
+    private final SimpleConsumer consumer;
+    private final ScheduledExecutorService renewal =
+            Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("renewal"));
+    /**
+     * The unsettled messages. Guarded by {@code this}, as are renewals and acknowledgements, because each renewal
+     * invalidates the previous receipt handle.
+     */
+    private List<ReceivedMessage> held = List.of();
+
+    MessageLeaseRenewer(SimpleConsumer consumer) {
+        this.consumer = consumer;
+        long periodMillis = INVISIBLE.toMillis() / 3;
+        var unused = renewal.scheduleAtFixedRate(this::renew, periodMillis, periodMillis, TimeUnit.MILLISECONDS);
+    }
+
+    synchronized void hold(List<ReceivedMessage> messages) {
+        held = messages;
+    }
+
+    private synchronized void renew() {
+        hide(held, INVISIBLE);
+    }
+
+    /**
+     * Changes the messages' invisible duration. If that fails, a message is redelivered when its current duration
+     * expires.
+     */
+    private void hide(List<ReceivedMessage> messages, Duration time) {
+        for (ReceivedMessage message : messages) {
+            try {
+                consumer.changeInvisible(message, time);
+            } catch (ArgosyException e) {
+                if (e.retryable()) {
+                    return; // The cluster is unavailable, and trying each remaining message would take minutes.
+                }
+            }
+        }
+    }
+
+    /**
+     * Acknowledges the printed messages, and makes the others available for immediate redelivery.
+     *
+     * @param printed the number of messages that were written
+     * @return the number of messages returned to the consumer group
+     */
+    synchronized int settle(int printed) {
+        List<ReceivedMessage> messages = held;
+        held = List.of();
+        List<ReceivedMessage> others = messages.subList(printed, messages.size());
+        try {
+            if (printed > 0) {
+                consumer.ack(new ArrayList<>(messages.subList(0, printed)));
+            }
+        } finally {
+            hide(others, Duration.ZERO);
+        }
+        return others.size();
+    }
+
+    @Override
+    public void close() {
+        renewal.shutdownNow();
+    }
+}

@@ -1,0 +1,79 @@
+package io.argosy.cli.messages;
+
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.format.ControlCharEscaper;
+import io.argosy.admin.query.DisplayMessage;
+import java.util.Map;
+import java.util.function.Function;
+
+/**
+ * The output template of {@code argosy tail --format}, such as {@code %k %v}. Supports more fields than {@code produce
+ * --format}.
+ */
+final class MessageOutputTemplate {
+
+    /**
+     * The list of fields for the help text. Percent signs are doubled, because picocli treats the text as a format
+     * string.
+     */
+    static final String HELP =
+            "%%k key, %%g message group, %%v body, %%t time, %%i id, %%b broker group, %%q queue, %%o offset; \\t and \\n";
+
+    private static final Map<Character, Function<DisplayMessage, String>> BY_LETTER = Map.of(
+            'k', DisplayMessage::keys,
+            'g', message -> message.content().messageGroup().orElse(""),
+            'v', message -> message.content().text().orElseGet(message::bodyInLine),
+            't', message -> message.storedAt().toString(),
+            'i', DisplayMessage::id,
+            'b', DisplayMessage::brokerGroup,
+            'q', message -> Integer.toString(message.queueId()),
+            'o', message -> Long.toString(message.offset().orElse(0L)));
+
+    private final String format;
+
+    private MessageOutputTemplate(String format) {
+        this.format = format;
+    }
+
+    /**
+     * Parses a template.
+     *
+     * @throws CommandFailure if the template contains an unknown field
+     */
+    static MessageOutputTemplate of(String format) {
+        for (int at = format.indexOf('%'); at >= 0; at = format.indexOf('%', at + 2)) {
+            if (at + 1 == format.length()
+                    || (format.charAt(at + 1) != '%' && !BY_LETTER.containsKey(format.charAt(at + 1)))) {
+                throw CommandFailure.usage(
+                        "invalid --format '" + format + "': " + format.substring(at, Math.min(format.length(), at + 2))
+                                + " is not a field. The fields are " + HELP.replace("%%", "%"));
+            }
+        }
+        return new MessageOutputTemplate(format);
+    }
+
+    /**
+     * Formats a message.
+     *
+     * @param safe whether to escape control characters in the message
+     */
+    String text(DisplayMessage message, boolean safe) {
+        StringBuilder text = new StringBuilder();
+        for (int at = 0; at < format.length(); at++) {
+            char first = format.charAt(at);
+            char second = at + 1 < format.length() ? format.charAt(at + 1) : ' ';
+            if (first == '\\' && (second == 't' || second == 'n')) {
+                text.append(second == 't' ? '\t' : '\n');
+                at++;
+            } else if (first == '%') {
+                Function<DisplayMessage, String> field = BY_LETTER.get(second);
+                String value = field == null ? "%" : field.apply(message);
+                text.append(safe ? ControlCharEscaper.shown(value) : value);
+                at++;
+            } else {
+                text.append(first);
+            }
+        }
+        return text.toString();
+    }
+}

@@ -1,0 +1,112 @@
+package io.argosy.cli.output;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.SerializationFeature;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.argosy.admin.format.JsonDocuments;
+import io.argosy.admin.format.OutputFields;
+import io.argosy.admin.query.ListResult;
+import java.io.PrintWriter;
+import java.util.List;
+import java.util.function.Supplier;
+import org.snakeyaml.engine.v2.api.Dump;
+import org.snakeyaml.engine.v2.api.DumpSettings;
+import org.snakeyaml.engine.v2.common.FlowStyle;
+
+/**
+ * Prints command results to standard output in the selected format. Every JSON or YAML document has a {@code kind} and
+ * a {@code version}; fields may be added under the same version, but never renamed or removed. Lists are in
+ * {@code items}.
+ */
+public final class ResultPrinter {
+
+    private static final DumpSettings YAML = DumpSettings.builder()
+            .setDefaultFlowStyle(FlowStyle.BLOCK)
+            .setExplicitStart(true)
+            .build();
+
+    private final OutputFormat format;
+    private final PrintWriter out;
+
+    ResultPrinter(OutputFormat format, PrintWriter out) {
+        this.format = format;
+        this.out = out;
+    }
+
+    public boolean isTable() {
+        return format == OutputFormat.TABLE;
+    }
+
+    /** Prints a single result. */
+    public void one(String kind, ObjectNode body, Supplier<String> forPeople) {
+        switch (format) {
+            case TABLE -> out.print(forPeople.get());
+            case JSON -> out.println(pretty(JsonDocuments.titled(kind, body)));
+            case JSONL -> out.println(JsonDocuments.titled(kind, body));
+            case YAML -> out.print(yaml(JsonDocuments.titled(kind, body)));
+        }
+        out.flush();
+    }
+
+    /** Prints one item of a stream. JSON output has one line per item, because the stream may never end. */
+    public void item(String kind, ObjectNode body, Supplier<String> forPeople) {
+        if (format == OutputFormat.JSON) {
+            out.println(JsonDocuments.titled(kind, body));
+            out.flush();
+        } else {
+            one(kind, body, forPeople);
+        }
+    }
+
+    /** Prints one item of a stream, using the field definitions to build its JSON. */
+    public <T> void item(String kind, T item, OutputFields<T> fields, Supplier<String> forPeople) {
+        item(kind, isTable() ? JsonDocuments.object() : fields.json(item), forPeople);
+    }
+
+    /** Formats an error as one line of JSON. */
+    public static String error(int exitCode, String message) {
+        return JsonDocuments.titled(
+                        "Error",
+                        JsonDocuments.object().put("exitCode", exitCode).put("message", message))
+                .toString();
+    }
+
+    /** Prints a list of items of one kind. */
+    public void list(String kind, List<ObjectNode> items, Supplier<String> forPeople) {
+        switch (format) {
+            case TABLE -> out.print(forPeople.get());
+            case JSON -> out.println(pretty(JsonDocuments.listed(kind, items)));
+            case JSONL -> items.forEach(item -> out.println(JsonDocuments.titled(kind, item)));
+            case YAML -> out.print(yaml(JsonDocuments.listed(kind, items)));
+        }
+        out.flush();
+    }
+
+    /** Prints a list, using the field definitions for both the table and the JSON. */
+    public <T> void list(String kind, List<T> items, OutputFields<T> fields) {
+        list(new ListResult<>(kind, items, fields));
+    }
+
+    private static String pretty(JsonNode node) {
+        try {
+            return JsonDocuments.MAPPER
+                    .writer(SerializationFeature.INDENT_OUTPUT)
+                    .writeValueAsString(node);
+        } catch (JsonProcessingException e) {
+            throw new IllegalStateException("cannot serialize the output as JSON", e);
+        }
+    }
+
+    private static String yaml(JsonNode node) {
+        return new Dump(YAML).dumpToString(JsonDocuments.MAPPER.convertValue(node, Object.class));
+    }
+
+    public <T> void list(ListResult<T> rows) {
+        list(rows, () -> TerminalTable.of(rows.fields(), rows.items()));
+    }
+
+    public <T> void list(ListResult<T> rows, Supplier<String> forPeople) {
+        list(rows.itemKind(), rows.items().stream().map(rows.fields()::json).toList(), forPeople);
+    }
+}

@@ -1,0 +1,27 @@
+package io.argosy.cli.output;
+
+import io.argosy.admin.format.OutputFields;
+import io.argosy.admin.format.OutputFields.Heading;
+import io.argosy.admin.format.TextTable;
+import java.util.List;
+import picocli.CommandLine.Model.UsageMessageSpec;
+
+/** Formats tables for the width of the terminal. Without a terminal, each row is one line. */
+public final class TerminalTable {
+
+    private static final int UNLIMITED = 1_000_000;
+
+    private TerminalTable() {}
+
+    public static <T> String of(OutputFields<T> fields, List<T> items) {
+        return of(fields.headings(), fields.cells(items));
+    }
+
+    static String of(List<Heading> headings, List<List<String>> rows) {
+        return TextTable.of(headings, rows, width());
+    }
+
+    static int width() {
+        return new UsageMessageSpec().width(UNLIMITED).autoWidth(true).width();
+    }
+}

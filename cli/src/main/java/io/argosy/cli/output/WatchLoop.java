@@ -1,0 +1,70 @@
+package io.argosy.cli.output;
+
+import io.argosy.admin.CliExitCodes;
+import io.argosy.admin.CommandFailure;
+import io.argosy.cli.basics.RemovableShutdownHook;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
+
+/** Implements {@code --watch}: repeats a query every two seconds until Ctrl-C, which exits with code 0. */
+public final class WatchLoop {
+
+    private static final long PAUSE_SECONDS = 2;
+
+    private final OutputOptions options;
+    private final ReentrantLock printing = new ReentrantLock();
+
+    public WatchLoop(OutputOptions options) {
+        this.options = options;
+    }
+
+    /**
+     * Repeats the query until the process is stopped or writing the output fails.
+     *
+     * @param look runs the query and returns the task that prints the result. A failure of the first query is thrown;
+     *     later failures are printed
+     */
+    public int watch(Supplier<Runnable> look) {
+        RemovableShutdownHook hook = new RemovableShutdownHook(this::stop);
+        try {
+            boolean seen = false;
+            while (!options.isOutputBroken()) {
+                try {
+                    print(look.get());
+                    seen = true;
+                } catch (CommandFailure e) {
+                    if (!seen) {
+                        throw e;
+                    }
+                    options.note("argosy: " + e.getMessage());
+                }
+                TimeUnit.SECONDS.sleep(PAUSE_SECONDS);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } finally {
+            hook.remove();
+        }
+        return CliExitCodes.OK;
+    }
+
+    private void print(Runnable answer) {
+        printing.lock();
+        try {
+            answer.run();
+        } finally {
+            printing.unlock();
+        }
+    }
+
+    /** Exits with code 0. Waits up to a second for the current output, so that no document is truncated. */
+    private void stop() {
+        try {
+            boolean unused = printing.tryLock(1, TimeUnit.SECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        Runtime.getRuntime().halt(CliExitCodes.OK);
+    }
+}

@@ -1,0 +1,74 @@
+package io.argosy.cli.profiles;
+
+import io.argosy.admin.EndpointProbe;
+import io.argosy.benchmarks.OptionDefaults;
+import io.argosy.cli.connection.CliEnvironment;
+import io.argosy.cli.connection.ClusterConnectionOptions;
+import io.argosy.cli.connection.ConnectionProfile;
+import io.argosy.cli.connection.ProfileStore;
+import io.argosy.client.ArgosyClient;
+import io.argosy.client.ArgosyException;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * The profile of a cluster that {@code argosy dev} or {@code cluster.sh} has started.
+ *
+ * @param isCurrent whether commands reach the cluster without {@code --profile}
+ */
+public record LocalClusterProfile(String name, boolean isCurrent) {
+
+    /** Returns whether starting a local cluster should write a profile. */
+    public static boolean isWanted(CliEnvironment around) {
+        return around.profiles().isPresent() && !around.profileOfShell().equals(Optional.of(ProfileStore.NONE));
+    }
+
+    /**
+     * Writes the profile of a newly started local cluster.
+     *
+     * @param folder the directory with a NAME.pid file for each process of the cluster
+     */
+    public static LocalClusterProfile write(
+            CliEnvironment around, String name, String endpoints, Path secretFile, Path folder) {
+        Map<String, String> options = Map.of(
+                "endpoints",
+                endpoints,
+                "secret-file",
+                secretFile.toAbsolutePath().toString());
+        String taken = around.requireProfiles()
+                .saveStarted(
+                        new ConnectionProfile(name, options, Optional.of(folder.toAbsolutePath())),
+                        LocalClusterProfile::defaultIsTaken);
+        OptionDefaults variables = OptionDefaults.in(around.environment());
+        boolean isOverruled = options.keySet().stream()
+                .anyMatch(option -> variables.of(option).isPresent());
+        return new LocalClusterProfile(taken, !isOverruled && around.current().equals(Optional.of(taken)));
+    }
+
+    /**
+     * Returns whether a cluster listens at the default address. Sends a request, because other programs use that port
+     * too. A rejection also identifies a cluster.
+     */
+    private static boolean defaultIsTaken() {
+        if (EndpointProbe.problem(ClusterConnectionOptions.ENDPOINTS_DEFAULT).isPresent()) {
+            return false;
+        }
+        try (ArgosyClient client = ArgosyClient.builder()
+                .endpoints(ClusterConnectionOptions.ENDPOINTS_DEFAULT)
+                .build()) {
+            client.describeCluster();
+            return true;
+        } catch (ArgosyException e) {
+            return e instanceof ArgosyException.Refused || e instanceof ArgosyException.Busy;
+        }
+    }
+
+    /**
+     * Returns the option that selects this profile, with a leading space, or an empty string if the profile is the
+     * default.
+     */
+    public String profileArgs() {
+        return isCurrent ? "" : " --profile " + name;
+    }
+}

@@ -1,0 +1,305 @@
+package io.argosy.cli.servers;
+
+import io.argosy.admin.ClusterConnectionConfig;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.FileErrorText;
+import io.argosy.cli.connection.CliEnvironment;
+import io.argosy.cli.connection.RootCommandOptions;
+import io.argosy.cli.profiles.LocalClusterProfile;
+import io.argosy.client.ArgosyClient;
+import io.argosy.client.ArgosyException;
+import io.argosy.client.ClusterDescription;
+import io.argosy.console.WebConsoleServer;
+import io.argosy.embedded.DevCluster;
+import io.argosy.embedded.DevPorts;
+import io.argosy.server.process.ExitCode;
+import io.argosy.server.process.ServerStartException;
+import io.argosy.wire.name.ShellQuoting;
+import java.io.File;
+import java.io.IOException;
+import java.net.URISyntaxException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/**
+ * {@code argosy dev}: runs a development cluster with a name server, three replicas and the web console in one process.
+ */
+@Command(
+        name = "dev",
+        description = {
+            "Runs a development cluster with one name server and three replicas in a single process.",
+            "The data directory is kept between runs. Press Ctrl-C to stop the cluster.",
+            "The command writes the profile 'dev', through which other commands find the cluster. To"
+                    + " write no profile, set ARGOSY_PROFILE=none."
+        },
+        mixinStandardHelpOptions = true,
+        footer = {"argosy dev", "argosy dev --dir sandbox --base-port 20000"})
+public final class DevClusterCommand implements Runnable {
+
+    private static final Duration READY_TIMEOUT = Duration.ofSeconds(30);
+    private static final long POLL_MILLIS = 20;
+
+    @Spec
+    @SuppressWarnings("NullAway.Init") // Set by picocli before run.
+    private CommandSpec spec;
+
+    @Option(
+            names = {"-d", "--dir"},
+            paramLabel = "FOLDER",
+            defaultValue = "argosy-dev",
+            description = "Data directory (default: ${DEFAULT-VALUE})")
+    private Path folder = Path.of("argosy-dev");
+
+    @Option(
+            names = "--base-port",
+            paramLabel = "PORT",
+            description = "Port of the name server. Replica N listens on PORT+10*N. By default, the name server uses"
+                    + " 8081 and the replicas use 10911, 10921 and 10931. If the default ports are in use, free"
+                    + " ports are chosen")
+    private @Nullable Integer basePort;
+
+    @Option(
+            names = "--host",
+            paramLabel = "ADDRESS",
+            defaultValue = "127.0.0.1",
+            description =
+                    "Address to listen on for clients, admin requests and metrics. Use 0.0.0.0 for all interfaces, for"
+                            + " example in a container (default: ${DEFAULT-VALUE})")
+    private String host = "127.0.0.1";
+
+    @Option(
+            names = "--advertise",
+            paramLabel = "NAME",
+            description = "Host name or address to advertise to clients. The default is the value of --host, or"
+                    + " 127.0.0.1 if --host is 0.0.0.0")
+    private @Nullable String advertised;
+
+    @Option(
+            names = "--groups",
+            paramLabel = "N",
+            description = "Number of broker groups, from 1 to " + DevCluster.GROUPS_MAX
+                    + ". The first broker group has three replicas, and each additional one has a single"
+                    + " replica. By default, the command starts the broker groups that exist in the data directory")
+    private int groups = 1;
+
+    @Override
+    public void run() {
+        long startNanos = System.nanoTime();
+        Path where = folder.toAbsolutePath().normalize();
+        CommandFailure.usageIf(Files.isRegularFile(where), where + " is a file, but --dir must be a directory");
+        CommandFailure.usageIf(
+                groups < 1 || groups > DevCluster.GROUPS_MAX, "--groups must be from 1 to " + DevCluster.GROUPS_MAX);
+        groups = Math.max(groups, DevCluster.groupsIn(where));
+        DevPorts ports;
+        DevCluster cluster;
+        try {
+            ports = ports();
+            say("starting a name server and " + (DevPorts.REPLICAS + groups - 1) + " replicas"
+                    + (groups == 1 ? "" : " in " + groups + " broker groups") + ", data in " + where + " ...");
+            cluster = DevCluster.start(where, ports, DevCluster.Hosts.of(host, advertised));
+        } catch (ServerStartException e) {
+            throw CommandFailure.failed(explain(e, where));
+        }
+        CountDownLatch stopped = new CountDownLatch(1);
+        Runtime.getRuntime()
+                .addShutdownHook(new Thread(
+                        () -> {
+                            say("stopping ...");
+                            cluster.close();
+                            stopped.countDown();
+                        },
+                        "shutdown"));
+        try {
+            if (awaitReady(cluster, stopped)) {
+                Duration took = Duration.ofNanos(System.nanoTime() - startNanos);
+                reportRemoved(cluster, where);
+                Optional<LocalClusterProfile> profile = profile(cluster, where);
+                try (WebConsoleServer console = console(cluster, ports)) {
+                    announce(cluster, took, console, profile);
+                    stopped.await();
+                }
+            }
+        } catch (InterruptedException e) {
+            cluster.close();
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private static String explain(ServerStartException failure, Path folder) {
+        if (failure.exitCode() == ExitCode.DATA_FOLDER_IN_USE) {
+            return "'argosy dev' is already running on " + folder + "; stop it, or choose another directory with --dir";
+        }
+        return failure.getMessage()
+                + (failure.exitCode() == ExitCode.CANNOT_LISTEN ? ", or choose other ports with --base-port" : "");
+    }
+
+    private DevPorts ports() {
+        if (basePort != null) {
+            CommandFailure.usageIf(basePort < 1024 || basePort > 65_400, "--base-port must be from 1024 to 65400");
+            DevPorts wanted = DevPorts.from(basePort).withGroups(groups);
+            List<Integer> taken = wanted.taken();
+            if (!taken.isEmpty()) {
+                throw CommandFailure.failed(DevPorts.inWords(taken) + "; choose another --base-port");
+            }
+            return wanted;
+        }
+        DevPorts usual = DevPorts.usual().withGroups(groups);
+        List<Integer> taken = usual.taken();
+        if (taken.isEmpty()) {
+            return usual;
+        }
+        DevPorts other = DevPorts.free(groups);
+        say(DevPorts.inWords(taken) + "; using ports from " + other.namesrv() + " on");
+        return other;
+    }
+
+    private void say(String text) {
+        var out = spec.commandLine().getOut();
+        out.println(text);
+        out.flush();
+    }
+
+    /**
+     * Returns how to invoke the CLI in the printed examples: {@code argosy} if it is on the PATH, and otherwise the
+     * launcher script's path.
+     */
+    private static String command() {
+        for (String folder : System.getenv().getOrDefault("PATH", "").split(File.pathSeparator, -1)) {
+            if (!folder.isEmpty() && Files.isExecutable(Path.of(folder, "argosy"))) {
+                return "argosy";
+            }
+        }
+        var source = DevClusterCommand.class.getProtectionDomain().getCodeSource();
+        if (source == null) {
+            return "argosy";
+        }
+        try {
+            for (Path folder = Path.of(source.getLocation().toURI()); folder != null; folder = folder.getParent()) {
+                for (String scripts : List.of("scripts", "bin")) {
+                    Path script = folder.resolve(scripts).resolve("argosy");
+                    if (Files.isExecutable(script) && Files.isRegularFile(script)) {
+                        return script.toString(); // An absolute path, because another terminal may have another working
+                        // directory.
+                    }
+                }
+            }
+        } catch (URISyntaxException e) {
+            return "argosy";
+        }
+        return "argosy";
+    }
+
+    /**
+     * Waits until the name server reports a leader for every broker group that has not been removed.
+     *
+     * @return false if the cluster was stopped first
+     */
+    private boolean awaitReady(DevCluster cluster, CountDownLatch stopped) throws InterruptedException {
+        long deadlineNanos = System.nanoTime() + READY_TIMEOUT.toNanos();
+        try (ArgosyClient client =
+                ArgosyClient.builder().endpoints(cluster.endpoints()).build()) {
+            while (!hasLeaders(cluster, client)) {
+                if (System.nanoTime() - deadlineNanos > 0) {
+                    cluster.close();
+                    throw CommandFailure.failed("no leader was elected within " + READY_TIMEOUT.toSeconds()
+                            + " s; set ARGOSY_LOG_LEVEL=INFO and check the log output");
+                }
+                if (stopped.await(POLL_MILLIS, TimeUnit.MILLISECONDS)) {
+                    return false;
+                }
+            }
+        }
+        return true;
+    }
+
+    private static boolean hasLeaders(DevCluster cluster, ArgosyClient client) {
+        try {
+            return client.describeCluster().groups().stream()
+                    .filter(group -> group.leaderId().isPresent())
+                    .map(ClusterDescription.Group::name)
+                    .toList()
+                    .containsAll(cluster.servingGroups());
+        } catch (ArgosyException e) {
+            return false;
+        }
+    }
+
+    private void reportRemoved(DevCluster cluster, Path where) {
+        for (String name : cluster.removedGroups()) {
+            say("broker group " + name
+                    + " was removed from the cluster and is not used. To create a new one with that name, delete "
+                    + where + File.separator + (name.equals("g1") ? "broker-*" : name) + " and start with --groups "
+                    + groups);
+        }
+    }
+
+    /** Writes the cluster's profile. A failure is only reported, because the cluster also works without a profile. */
+    private Optional<LocalClusterProfile> profile(DevCluster cluster, Path where) {
+        CliEnvironment around = RootCommandOptions.environmentOf(spec);
+        if (!LocalClusterProfile.isWanted(around)) {
+            return Optional.empty();
+        }
+        Path pidFile = where.resolve("dev.pid");
+        try {
+            Files.writeString(pidFile, ProcessHandle.current().pid() + "\n");
+            pidFile.toFile().deleteOnExit();
+            return Optional.of(
+                    LocalClusterProfile.write(around, "dev", cluster.endpoints(), cluster.secretFile(), where));
+        } catch (IOException e) {
+            say("no profile was created: cannot write " + pidFile + ": " + FileErrorText.of(e));
+        } catch (CommandFailure e) {
+            say("no profile: " + e.getMessage());
+        }
+        return Optional.empty();
+    }
+
+    /** Starts the web console on its usual port, or on a free port if that port is in use. */
+    private WebConsoleServer console(DevCluster cluster, DevPorts ports) {
+
+        int port = basePort == null ? ConsoleCommand.PORT_DEFAULT : ports.console();
+        ClusterConnectionConfig access = ClusterConnectionConfig.local(cluster.endpoints(), cluster.secretFile());
+        return ConsoleCommand.start(host, DevPorts.isFree(port) ? port : 0, access);
+    }
+
+    /** A shell command that points other commands at the cluster. */
+    static String exportLine(String endpoints, Path secretFile) {
+        return "export ARGOSY_ENDPOINTS=" + ShellQuoting.quote(endpoints) + " ARGOSY_SECRET_FILE="
+                + ShellQuoting.quote(secretFile.toString());
+    }
+
+    private void announce(
+            DevCluster cluster, Duration took, WebConsoleServer console, Optional<LocalClusterProfile> profile) {
+        String argosy = ShellQuoting.quote(command())
+                + profile.map(LocalClusterProfile::profileArgs).orElse("");
+        String endpoints = cluster.advertisedEndpoints();
+        var out = spec.commandLine().getOut();
+        out.printf(Locale.ROOT, "Argosy is ready after %.1f s at %s%n", took.toMillis() / 1000.0, endpoints);
+        out.println();
+        out.println("Try, in another terminal:");
+        String export = "  " + exportLine(endpoints, cluster.secretFile());
+        if (profile.isEmpty()) {
+            out.println(export);
+        }
+        out.println("  " + argosy + " produce hello -m 'hello, world'");
+        out.println("  " + argosy + " consume hello --group me --count 1");
+        out.println("  " + argosy + " cluster status");
+        profile.ifPresent(written -> {
+            out.println("Its profile is '" + written.name() + "'. To connect without a profile:");
+            out.println(export);
+        });
+        out.println("Or open the web console: " + console.address(cluster.advertisedHost()));
+        out.println("Ctrl-C stops it.");
+        out.flush();
+    }
+}

@@ -1,0 +1,80 @@
+package io.argosy.cli.topics;
+
+import io.argosy.proto.v1.TopicPermission;
+import io.argosy.proto.v1.TopicType;
+import java.util.ArrayList;
+import java.util.Locale;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.TypeConversionException;
+
+/** Parses the {@code --type} and {@code --permission} options of topic commands. */
+final class TopicOptionConverters {
+
+    private static final String TYPE = "TOPIC_TYPE_";
+    private static final String PERMISSION = "TOPIC_PERMISSION_";
+
+    private TopicOptionConverters() {}
+
+    private static String word(Enum<?> value, String prefix) {
+        return value.name().substring(prefix.length()).toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+
+    private static <E extends Enum<E>> E parse(E[] values, String prefix, String text) {
+        return known(values, prefix)
+                .filter(value -> word(value, prefix).equals(text.toLowerCase(Locale.ROOT)))
+                .findFirst()
+                .orElseThrow(() -> new TypeConversionException("'" + text + "' is not one of: "
+                        + known(values, prefix)
+                                .map(value -> word(value, prefix))
+                                .collect(Collectors.joining(", "))));
+    }
+
+    private static <E extends Enum<E>> Stream<E> known(E[] values, String prefix) {
+        return Stream.of(values)
+                .filter(value ->
+                        value.name().startsWith(prefix) && !value.name().endsWith("UNSPECIFIED"));
+    }
+
+    /** The shell completion candidates for {@code --type}. */
+    static final class TypeCompletions extends ArrayList<String> {
+        private static final long serialVersionUID = 1L;
+
+        TypeCompletions() {
+            super(known(TopicType.values(), TYPE)
+                    .map(value -> word(value, TYPE))
+                    .toList());
+        }
+    }
+
+    /** The shell completion candidates for {@code --permission}. */
+    static final class PermissionCompletions extends ArrayList<String> {
+        private static final long serialVersionUID = 1L;
+
+        PermissionCompletions() {
+            super(known(TopicPermission.values(), PERMISSION)
+                    .map(value -> word(value, PERMISSION))
+                    .toList());
+        }
+    }
+
+    static final class TypeConverter implements ITypeConverter<TopicType> {
+        @Override
+        public TopicType convert(String text) {
+            if (text.matches("(?i)delay|transaction")) {
+                throw new TypeConversionException(
+                        "'" + text
+                                + "' is not a topic type in Argosy; use type normal, which accepts delayed and transactional messages");
+            }
+            return parse(TopicType.values(), TYPE, text);
+        }
+    }
+
+    static final class PermissionConverter implements ITypeConverter<TopicPermission> {
+        @Override
+        public TopicPermission convert(String text) {
+            return parse(TopicPermission.values(), PERMISSION, text);
+        }
+    }
+}

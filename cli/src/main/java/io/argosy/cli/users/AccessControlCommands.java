@@ -1,0 +1,290 @@
+package io.argosy.cli.users;
+
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.AdminClient.ReplicaResult;
+import io.argosy.admin.CliExitCodes;
+import io.argosy.admin.ClusterSecretTransport;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.FileErrorText;
+import io.argosy.admin.format.JsonDocuments;
+import io.argosy.admin.query.AccessControlMode;
+import io.argosy.cli.connection.ClusterClientCommand;
+import io.argosy.client.ClusterDescription.Group;
+import io.argosy.proto.v1.ClusterSettings;
+import io.argosy.proto.v1.DescribeReplicaResponse;
+import io.argosy.proto.v1.MissingRight;
+import io.argosy.wire.auth.ClusterSecret;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.ArgGroup;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The security subcommands of {@code argosy cluster}: {@code access}, {@code home} and {@code rekey}. */
+public final class AccessControlCommands {
+
+    private AccessControlCommands() {}
+
+    /** {@code argosy cluster access}: shows or changes the access control mode (off, log or on). */
+    @Command(
+            name = "access",
+            description = {
+                "Shows or changes the access control mode, which determines whether permissions are enforced.",
+                "Start with mode 'log'. In that mode nothing is rejected, and 'argosy acl missing' lists"
+                        + " the permissions that clients lack. Then switch to mode 'on'. The switch requires --yes"
+                        + " if you skipped mode 'log' or if clients still lack permissions."
+            },
+            footer = {"argosy cluster access log", "argosy cluster access on"})
+    public static final class SetAccessMode extends ClusterClientCommand implements Runnable {
+
+        @Parameters(
+                paramLabel = "off|log|on",
+                arity = "0..1",
+                description = "New mode (default: show the current mode)")
+        private @Nullable AccessControlMode mode;
+
+        @Option(names = "--yes", description = "Switch to mode 'on' even if clients lack permissions that they need")
+        private boolean yes;
+
+        @Override
+        public void run() {
+            ClusterSettings settings;
+            try (AdminClient admin = common.admin()) {
+                ClusterSettingsEditor shared = new ClusterSettingsEditor(admin, common);
+                AccessControlMode wanted = mode;
+                if (wanted == null) {
+                    settings = shared.read();
+                } else {
+                    if (wanted == AccessControlMode.ON) {
+                        shared.requireAll();
+                        requireNothingMissing(admin, AccessControlMode.of(shared.read()));
+                    }
+                    settings = shared.change(editing -> editing.settings
+                            .setAccess(wanted.wireMode)
+                            .setSignaturesEnd(editing.settings.getSignaturesEnd() || wanted != AccessControlMode.OFF));
+                }
+            }
+            AccessControlMode now = AccessControlMode.of(settings);
+            common.show(
+                    "Access",
+                    JsonDocuments.object().put("access", now.word()),
+                    () -> now.word() + ": " + now.meaning + System.lineSeparator()
+                            + (now == AccessControlMode.ON && !settings.getSignaturesEnd()
+                                    ? "client signatures do not expire yet: run 'argosy cluster access on' to make them expire"
+                                            + System.lineSeparator()
+                                    : ""));
+        }
+
+        private void requireNothingMissing(AdminClient admin, AccessControlMode now) {
+            if (yes || now == AccessControlMode.ON) {
+                return;
+            }
+            String anyway = " --yes to enable access control anyway for " + common.cluster();
+            CommandFailure.rejectIf(
+                    now == AccessControlMode.OFF,
+                    "access control is off, so Argosy cannot tell which clients mode 'on' would reject. To"
+                            + " find out, first run 'argosy cluster access log'. Alternatively, add" + anyway);
+            AclCommand.MissingPermissions counted = AclCommand.missing(admin, common, false);
+            if (!counted.whole()) {
+                throw CommandFailure.rejected(
+                        "not all replicas reported which permissions their clients lack. Try again when all"
+                                + " replicas respond, or add" + anyway);
+            }
+            List<MissingRight> missing = counted.rights().stream()
+                    .filter(right -> !AclCommand.isOfUnknownKey(right))
+                    .toList();
+            if (!missing.isEmpty()) {
+                throw CommandFailure.rejected("clients lack " + missing.size()
+                        + " permissions that they need, so their requests would be rejected. Grant the permissions"
+                        + " that 'argosy acl missing' lists, or add" + anyway);
+            }
+            CommandFailure.rejectIf(
+                    counted.incomplete(),
+                    "the list of missing permissions overflowed, so clients may lack permissions that it does"
+                            + " not show. Reset the list with 'argosy acl missing --forget' and let all clients run for"
+                            + " a while. Alternatively, add" + anyway);
+            // Anyone can send unknown access keys, so they must not prevent enabling access control.
+            if (missing.size() < counted.rights().size()) {
+                common.note("warning: some clients use access keys that belong to no user. These clients are rejected"
+                        + " from now on; 'argosy acl missing' lists their addresses");
+            }
+        }
+    }
+
+    /** {@code argosy cluster home}: selects the broker group that handles all changes to users and permissions. */
+    @Command(
+            name = "home",
+            description = {
+                "Selects the home broker group, which handles all changes to users and permissions. Every"
+                        + " other broker group keeps a copy of the users and permissions.",
+                "You need this command only if the current home broker group is lost or will be removed."
+            },
+            footer = "argosy cluster home g2")
+    public static final class SetHomeBrokerGroup extends ClusterClientCommand implements Runnable {
+
+        @Parameters(paramLabel = "BROKER-GROUP", description = "Name of the broker group")
+        private String name = "";
+
+        @Option(
+                names = "--replace",
+                description = "Overwrite the users and permissions of the other broker groups with those of this broker"
+                        + " group. Use this option when you merge two clusters that both have users")
+        private boolean replace;
+
+        @Override
+        public void run() {
+            try (AdminClient admin = common.admin()) {
+                new ClusterSettingsEditor(admin, common).moveTo(admin.group(name), replace);
+            }
+            common.showText(
+                    "SettingsHome",
+                    JsonDocuments.object().put("home", name),
+                    "broker group " + name + " now handles changes to users and permissions");
+        }
+    }
+
+    /** {@code argosy cluster rekey}: re-encrypts the users' secrets when the cluster secret is rotated. */
+    @Command(
+            name = "rekey",
+            description = {
+                "Rotates the cluster secret without downtime. First, add two lines to the secret file on"
+                        + " every server and to your own copy: a line with ---, and a line with the new secret."
+                        + " Next, run this command with --end. Finally, remove the old secret and the --- line from"
+                        + " all the files.",
+                "You can also rotate the secret with a full restart. In that case, run this command with"
+                        + " --new-secret-file before you stop the servers. If the servers already use the new"
+                        + " secret, run this command with --old-secret-file instead."
+            },
+            footer = "argosy cluster rekey --end --secret-file cluster.secret")
+    public static final class Rekey extends ClusterClientCommand implements Callable<Integer> {
+
+        @ArgGroup(multiplicity = "1")
+        private final RotationOptions other = new RotationOptions();
+
+        /** The mutually exclusive options that select the rotation step and the second cluster secret. */
+        static final class RotationOptions {
+            @Option(
+                    names = "--end",
+                    description =
+                            "Retire the older of the two secrets in --secret-file. The command is rejected while any server"
+                                    + " lacks the newer secret")
+            private boolean end;
+
+            @Option(
+                    names = "--new-secret-file",
+                    paramLabel = "FILE",
+                    description = "File that contains the new cluster secret")
+            private @Nullable Path next;
+
+            @Option(
+                    names = "--old-secret-file",
+                    paramLabel = "FILE",
+                    description = "File that contains the previous cluster secret")
+            private @Nullable Path old;
+        }
+
+        @Override
+        public Integer call() {
+            if (other.end) {
+                return end();
+            }
+            ClusterSecret given = other.next != null ? load(other.next) : load(other.old);
+            try (AdminClient admin = common.admin()) {
+                ClusterSettingsEditor shared = new ClusterSettingsEditor(admin, common);
+                if (shared.read().getLockedKeysCount() > 0) {
+                    ClusterSecret now = admin.secret();
+                    shared.change(editing ->
+                            editing.openWith(other.next != null ? given : now, other.next != null ? now : given));
+                }
+            }
+            common.showText(
+                    "ClusterSecret",
+                    JsonDocuments.object().put("ready", true),
+                    "ready: both cluster secrets can decrypt the users' secrets");
+            return CliExitCodes.OK;
+        }
+
+        private int end() {
+            try (AdminClient admin = common.admin()) {
+                ClusterSecret both = admin.secret();
+                CommandFailure.usageIf(
+                        both.count() == 1,
+                        "the --secret-file has only one secret. Add a line with --- and a line with the new"
+                                + " secret, copy the file to all servers, and run this command again");
+                requireKnown(admin, both.newest());
+                ClusterSettingsEditor shared = new ClusterSettingsEditor(admin, common);
+                if (shared.read().getLockedKeysCount() > 0) {
+                    shared.change(editing -> editing.sealFor(both));
+                }
+            }
+            common.showText(
+                    "ClusterSecret",
+                    JsonDocuments.object().put("ready", true).put("ended", true),
+                    "ready: the older cluster secret can no longer decrypt the users' secrets. Now remove the"
+                            + " older secret and the --- line from the secret file of each server");
+            return CliExitCodes.OK;
+        }
+
+        /**
+         * Fails if a reachable server lacks the new secret, because it would be cut off once the others drop the old
+         * secret.
+         */
+        private void requireKnown(AdminClient admin, ClusterSecret newest) {
+            Map<String, String> servers = new TreeMap<>();
+            for (Group group : admin.groups()) {
+                for (ReplicaResult<DescribeReplicaResponse> said : admin.describeEach(group)) {
+                    servers.put(
+                            said.replica().adminAddress(),
+                            "replica " + group.name() + "/" + said.replica().replicaId());
+                    said.answer()
+                            .ifPresent(own -> own.getNameServersList()
+                                    .forEach(server ->
+                                            servers.put(server.getAddress(), "name server " + server.getAddress())));
+                }
+            }
+            ClusterSecretTransport door =
+                    new ClusterSecretTransport(newest, common.access().peerFiles(), admin.timeout());
+            List<String> without = new ArrayList<>();
+            List<String> silent = new ArrayList<>();
+            servers.forEach((address, name) -> {
+                try {
+                    door.connect(address).shutdownNow();
+                } catch (CommandFailure e) {
+                    (e.isRejected() ? without : silent).add(name);
+                }
+            });
+            Collections.sort(without);
+            Collections.sort(silent);
+            if (!without.isEmpty()) {
+                throw CommandFailure.rejected(
+                        "nothing was changed, because these servers do not have the newer secret yet: "
+                                + String.join(", ", without)
+                                + ". Copy your secret file to these servers. They reload the file within seconds");
+            }
+            if (!silent.isEmpty()) {
+                common.note(
+                        "note: these servers do not respond. Give them the new secret file before you start them again: "
+                                + String.join(", ", silent));
+            }
+        }
+
+        private static ClusterSecret load(@Nullable Path file) {
+            try {
+                return ClusterSecret.load(Objects.requireNonNull(file));
+            } catch (IOException e) {
+                throw CommandFailure.usage("cannot read " + file + ": " + FileErrorText.of(e));
+            } catch (IllegalArgumentException e) {
+                throw CommandFailure.usage(String.valueOf(e.getMessage()));
+            }
+        }
+    }
+}

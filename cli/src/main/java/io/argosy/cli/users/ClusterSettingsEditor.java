@@ -1,0 +1,501 @@
+package io.argosy.cli.users;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.AdminClient.ReplicaResult;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.ParallelRequests;
+import io.argosy.admin.UserSecretSealer;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.cli.connection.ClusterConnectionOptions;
+import io.argosy.client.ClusterDescription.Group;
+import io.argosy.proto.v1.AdminCode;
+import io.argosy.proto.v1.ClusterSettings;
+import io.argosy.proto.v1.DescribeSettingsRequest;
+import io.argosy.proto.v1.DescribeSettingsResponse;
+import io.argosy.proto.v1.ReplaceSettingsRequest;
+import io.argosy.proto.v1.SettingsStamp;
+import io.argosy.proto.v1.SettingsTable;
+import io.argosy.proto.v1.User;
+import io.argosy.wire.access.ClusterSettingsValidator;
+import io.argosy.wire.access.UserSecretCipher;
+import io.argosy.wire.auth.ClusterSecret;
+import java.security.SecureRandom;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * Reads and changes the cluster-wide settings: users, permissions and namespaces. Reads query all broker groups.
+ * Changes go to the home broker group, initially the first by name, and are retried if a concurrent change wins.
+ */
+final class ClusterSettingsEditor {
+
+    private static final long COPIED_NANOS = TimeUnit.SECONDS.toNanos(5);
+    private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+
+    private static final Comparator<SettingsStamp> AGE = Comparator.comparingInt(SettingsStamp::getEra)
+            .thenComparing(SettingsStamp::getHome)
+            .thenComparingLong(SettingsStamp::getVersion);
+
+    /** A modification of the settings. It is applied again on each retry that finds changed settings. */
+    @FunctionalInterface
+    interface SettingsEdit {
+        void apply(SettingsDraft editing);
+    }
+
+    /** A mutable copy of the settings, with operations that encrypt users' secrets. */
+    static final class SettingsDraft {
+        private final UserSecretSealer sealing;
+        private final Set<ByteString> sealed;
+        final ClusterSettings.Builder settings;
+
+        /**
+         * Copies the settings for one attempt.
+         *
+         * @param sealed the secrets encrypted by all attempts of this change
+         */
+        private SettingsDraft(ClusterSettings settings, UserSecretSealer sealing, Set<ByteString> sealed) {
+            this.settings = settings.toBuilder();
+            this.sealing = sealing;
+            this.sealed = sealed;
+        }
+
+        /** Encrypts a user's secret for storage in the settings. */
+        ByteString seal(byte[] userSecret) {
+            if (settings.getUsersList().stream().allMatch(user -> user.getSecretsCount() == 0)) {
+                settings.clearLockedKeys(); // No stored secret needs the old encryption keys.
+            }
+            ByteString next = sealing.seal(settings, userSecret);
+            sealed.add(next);
+            return next;
+        }
+
+        /**
+         * Returns whether an earlier attempt of this change, whose response was lost, has already stored the user's
+         * secret.
+         */
+        boolean hasSealed(User user) {
+            return user.getSecretsList().stream().anyMatch(sealed::contains);
+        }
+
+        /** Lets the cluster secret {@code next} decrypt the users' secrets, in addition to {@code known}. */
+        void openWith(ClusterSecret next, ClusterSecret known) {
+            UserSecretCipher keeper = UserSecretCipher.of(settings.build(), known)
+                    .orElseThrow(() -> CommandFailure.rejected(
+                            "the older of the two cluster secrets cannot decrypt the users' secrets; check that"
+                                    + " --secret-file names the secret file of this cluster"));
+            List<ByteString> own = settings.getLockedKeysList().stream()
+                    .filter(key -> opens(known, key))
+                    .toList();
+            settings.clearLockedKeys()
+                    .addAllLockedKeys(own)
+                    .addAllLockedKeys(keeper.wrappedWith(next, new SecureRandom()));
+        }
+
+        /**
+         * Re-encrypts the users' secrets so that only the newest cluster secret can decrypt them. Uses a new data key,
+         * because a holder of the old cluster secret may have kept the previous key.
+         */
+        void sealFor(ClusterSecret cluster) {
+            SecureRandom random = new SecureRandom();
+            UserSecretCipher before = UserSecretCipher.of(settings.build(), cluster)
+                    .orElseThrow(() -> CommandFailure.rejected(
+                            "neither of the two cluster secrets can decrypt the users' secrets; check that"
+                                    + " --secret-file names the secret file of this cluster"));
+            UserSecretCipher next = UserSecretCipher.fresh(random);
+            for (User.Builder user : settings.getUsersBuilderList()) {
+                for (int i = 0; i < user.getSecretsCount(); i++) {
+                    byte[] secret = before.decrypt(user.getSecrets(i))
+                            .orElseThrow(() -> CommandFailure.rejected("a secret of user '" + user.getName()
+                                    + "' cannot be decrypted: give the user a new secret, or delete the user"));
+                    user.setSecrets(i, next.encrypt(secret, random));
+                }
+            }
+            settings.clearLockedKeys().addAllLockedKeys(next.wrappedWith(cluster.newest(), random));
+        }
+
+        private static boolean opens(ClusterSecret secret, ByteString key) {
+            return UserSecretCipher.of(
+                            ClusterSettings.newBuilder().addLockedKeys(key).build(), secret)
+                    .isPresent();
+        }
+    }
+
+    /** One broker group's copy of the settings. The table is empty if the broker group has none. */
+    private record BrokerGroupCopy(Group group, Optional<SettingsTable> table, boolean enforcesTenantLimits) {}
+
+    private final AdminClient admin;
+    private final ClusterConnectionOptions common;
+    private final SecureRandom random = new SecureRandom();
+    private final List<Group> groups;
+    private final List<CommandFailure> unavailable = new ArrayList<>();
+
+    ClusterSettingsEditor(AdminClient admin, ClusterConnectionOptions common) {
+        this.admin = admin;
+        this.common = common;
+        this.groups = admin.groups();
+    }
+
+    /** Reads the settings with a temporary admin client. */
+    static ClusterSettings read(ClusterConnectionOptions common) {
+        try (AdminClient admin = common.admin()) {
+            return new ClusterSettingsEditor(admin, common).read();
+        }
+    }
+
+    /** Changes the settings with a temporary admin client. */
+    static ClusterSettings change(ClusterConnectionOptions common, SettingsEdit edit) {
+        try (AdminClient admin = common.admin()) {
+            return new ClusterSettingsEditor(admin, common).change(edit);
+        }
+    }
+
+    /** Returns the newest settings of any broker group. */
+    ClusterSettings read() {
+        return content(newest(parts()));
+    }
+
+    /** Fails if a broker group is unreachable or does not support cluster-wide settings yet. */
+    void requireAll() {
+        parts();
+        if (!unavailable.isEmpty()) {
+            throw unavailable.get(0);
+        }
+    }
+
+    private List<BrokerGroupCopy> parts() {
+        unavailable.clear();
+        List<BrokerGroupCopy> parts = new ArrayList<>();
+        List<Supplier<DescribeSettingsResponse>> answers = admin.inParallel(groups, this::describe);
+        for (int i = 0; i < groups.size(); i++) {
+            Group group = groups.get(i);
+            try {
+                DescribeSettingsResponse answer = answers.get(i).get();
+                parts.add(new BrokerGroupCopy(
+                        group,
+                        answer.hasTable() ? Optional.of(answer.getTable()) : Optional.empty(),
+                        answer.getEnforcesTenantLimits()));
+                if (!answer.getReady()) {
+                    unavailable.add(CommandFailure.rejected("broker group " + group.name()
+                            + " cannot store users and permissions yet: upgrade all its replicas to this version, then run 'argosy"
+                            + " raft features --raise'"));
+                }
+            } catch (CommandFailure e) {
+                if (!admin.hasSecret() && e.isRejected()) {
+                    throw e; // The user lacks the permission, so every broker group would reject the request.
+                }
+                unavailable.add(new CommandFailure(
+                        e.exitCode(),
+                        "this command needs broker group " + group.name() + ", which is unavailable: "
+                                + e.getMessage()));
+            }
+        }
+        if (parts.isEmpty() && !unavailable.isEmpty()) {
+            throw unavailable.get(0);
+        }
+        return parts;
+    }
+
+    private DescribeSettingsResponse describe(Group group) {
+        return admin.askOnce(group, stub -> stub.describeSettings(DescribeSettingsRequest.getDefaultInstance()));
+    }
+
+    private static Optional<SettingsTable> newest(List<BrokerGroupCopy> parts) {
+        Map<ByteString, String> clusters = new TreeMap<>(ByteString.unsignedLexicographicalComparator());
+        for (BrokerGroupCopy part : parts) {
+            part.table.ifPresent(table -> clusters.merge(
+                    table.getStamp().getClusterId(), part.group.name(), (one, other) -> one + ", " + other));
+        }
+        if (clusters.size() > 1) {
+            throw CommandFailure.rejected("these broker groups have conflicting users and permissions: ("
+                    + String.join(") and (", clusters.values())
+                    + "). Their users were set up separately and cannot be merged. To keep the users of broker"
+                    + " group GROUP and discard the others, run 'argosy cluster home GROUP --replace'");
+        }
+        return parts.stream()
+                .flatMap(part -> part.table.stream())
+                .max(Comparator.comparing(SettingsTable::getStamp, AGE));
+    }
+
+    private static ClusterSettings content(Optional<SettingsTable> table) {
+        try {
+            return table.isEmpty()
+                    ? ClusterSettings.getDefaultInstance()
+                    : ClusterSettings.parseFrom(table.get().getContent());
+        } catch (InvalidProtocolBufferException e) {
+            throw CommandFailure.failed("the settings of the cluster cannot be read: " + e.getMessage());
+        }
+    }
+
+    /** Applies the edit, and waits briefly until all replicas have the new settings. */
+    ClusterSettings change(SettingsEdit edit) {
+        long startNanos = System.nanoTime();
+        // The edited settings by original settings. A leader may commit any of them and fail before it responds.
+        Map<ClusterSettings, ClusterSettings> sent = new HashMap<>();
+        Set<ByteString> sealed = new HashSet<>();
+        Optional<CommandFailure> failure = Optional.empty();
+        while (true) {
+            List<BrokerGroupCopy> parts = parts();
+            Optional<SettingsTable> table = newest(parts);
+            if (table.isEmpty() && !unavailable.isEmpty()) {
+                throw unavailable.get(0); // The unreachable broker group may have settings.
+            }
+            ClusterSettings before = content(table);
+            boolean again = !sent.isEmpty();
+            ClusterSettings next = sent.containsValue(before)
+                    ? before
+                    : sent.computeIfAbsent(before, state -> edited(state, edit, sealed));
+            if (next.equals(before)) {
+                if (again) { // An earlier attempt has applied the change.
+                    table.map(SettingsTable::getStamp).ifPresent(this::awaitCopies);
+                }
+                return before;
+            }
+            CommandFailure.rejectIf(ClusterSettingsValidator.problem(next));
+            requireEnforced(before, next, parts);
+            SettingsStamp stamp = stamp(table.map(SettingsTable::getStamp));
+            try {
+                if (replace(home(stamp.getHome()), stamp, next.toByteString(), changed(table))) {
+                    awaitCopies(stamp);
+                    return next;
+                }
+            } catch (CommandFailure e) {
+                if (!isRetryable(e)) {
+                    throw e;
+                }
+                failure = Optional.of(e);
+            }
+            if (System.nanoTime() - startNanos > admin.timeout().toNanos()) {
+                throw failure.map(e -> new CommandFailure(
+                                e.exitCode(),
+                                AdminCode.ADMIN_CODE_UNKNOWN_OUTCOME,
+                                "the home broker group " + stamp.getHome()
+                                        + ", which handles changes to users and permissions, did not confirm this change: "
+                                        + e.getMessage()
+                                        + ". If that broker group is permanently lost, select another home with 'argosy cluster home"
+                                        + " GROUP'"))
+                        .orElseGet(() -> CommandFailure.failed(
+                                "nothing was changed, because another command changed the same settings at the same time:"
+                                        + " try again"));
+            }
+            LockSupport.parkNanos(PAUSE_NANOS);
+        }
+    }
+
+    /**
+     * Fails if the change adds tenant limits that some broker group cannot enforce. The home group checks only its own
+     * feature level, and not at all if it runs an older version.
+     */
+    private static void requireEnforced(ClusterSettings before, ClusterSettings next, List<BrokerGroupCopy> parts) {
+        if (!ClusterSettingsValidator.addsTenantLimits(before, next)) {
+            return;
+        }
+        for (BrokerGroupCopy part : parts) {
+            if (!part.enforcesTenantLimits) {
+                throw CommandFailure.rejected("nothing was changed: --topics, --groups and --remoting-admin false need"
+                        + " feature level " + Feature.TENANT_LIMITS.level() + ", which broker group "
+                        + part.group.name()
+                        + " has not reached. Upgrade all its replicas, then run 'argosy raft features --raise'");
+            }
+        }
+    }
+
+    private ClusterSettings edited(ClusterSettings before, SettingsEdit edit, Set<ByteString> sealed) {
+        SettingsDraft editing = new SettingsDraft(before, admin.sealing(), sealed);
+        edit.apply(editing);
+        return editing.settings.build();
+    }
+
+    /** Returns whether to retry: the failure is transient, or the outcome is unknown. */
+    private static boolean isRetryable(CommandFailure failure) {
+        return failure.isRetryable() || failure.isOutcomeUnknown();
+    }
+
+    private static OptionalLong changed(Optional<SettingsTable> table) {
+        return OptionalLong.of(table.map(each -> each.getStamp().getVersion()).orElse(0L));
+    }
+
+    /**
+     * Makes {@code next} the home broker group. If the current home has a leader, that leader commits the move, so that
+     * no concurrent change is lost.
+     *
+     * @param replace whether the users and permissions of {@code next} overwrite those of all other broker groups
+     */
+    void moveTo(Group next, boolean replace) {
+        List<BrokerGroupCopy> parts = parts();
+        Optional<SettingsTable> own = parts.stream()
+                .filter(part -> part.group.name().equals(next.name()))
+                .flatMap(part -> part.table.stream())
+                .findFirst();
+        SettingsTable table = (replace ? own : newest(parts))
+                .orElseThrow(() -> unavailable.isEmpty()
+                        ? CommandFailure.rejected(
+                                "there are no users and permissions yet; create a user first with 'argosy user create'")
+                        : unavailable.get(0));
+        int era = parts.stream()
+                .flatMap(part -> part.table.stream())
+                .mapToInt(each -> each.getStamp().getEra())
+                .max()
+                .orElse(0);
+        SettingsStamp stamp = table.getStamp().toBuilder()
+                .setEra(era + 1)
+                .setHome(next.name())
+                .setVersion(table.getStamp().getVersion() + 1)
+                .build();
+        Optional<Group> before = parts.stream()
+                .map(BrokerGroupCopy::group)
+                .filter(group ->
+                        !replace && group.name().equals(table.getStamp().getHome()))
+                .findFirst();
+        SettingsTable moved = table.toBuilder().setStamp(stamp).build();
+        boolean done = before.isPresent()
+                ? handOver(before.get(), next, moved, changed(Optional.of(table)))
+                : write(next, moved, OptionalLong.empty());
+        if (!done) {
+            throw CommandFailure.failed(
+                    "another command changed the users and permissions at the same time: try again");
+        }
+        if (replace) {
+            List<Group> others = parts.stream()
+                    .map(BrokerGroupCopy::group)
+                    .filter(group -> !group.name().equals(next.name()))
+                    .toList();
+            // Written in parallel, so that the timeouts of leaderless groups do not add up.
+            admin.inParallel(others, group -> problem(group, moved))
+                    .forEach(answer -> answer.get().ifPresent(common::note));
+        }
+        awaitCopies(stamp);
+    }
+
+    /**
+     * Commits the move at the current home. If that home has no leader, commits it at the new home instead, whose
+     * higher era takes precedence.
+     */
+    private boolean handOver(Group home, Group next, SettingsTable moved, OptionalLong changed) {
+        try {
+            return write(home, moved, changed);
+        } catch (CommandFailure e) {
+            if (!isRetryable(e) || home.name().equals(next.name())) {
+                throw e;
+            }
+            return write(next, moved, OptionalLong.empty());
+        }
+    }
+
+    private Optional<String> problem(Group group, SettingsTable moved) {
+        try {
+            var unused = write(
+                    group,
+                    moved,
+                    OptionalLong
+                            .empty()); // A conflict is harmless: the broker group may have copied the settings already.
+            return Optional.empty();
+        } catch (CommandFailure e) {
+            if (!isRetryable(e)) {
+                throw e;
+            }
+            return Optional.of("warning: broker group " + group.name()
+                    + " may still have its own users and permissions. Run this command again once that broker"
+                    + " group has a leader: " + e.getMessage());
+        }
+    }
+
+    /**
+     * Writes the settings to a broker group, retrying while it has no leader. Returns false if a concurrent change won.
+     */
+    private boolean write(Group where, SettingsTable table, OptionalLong changed) {
+        return admin.withRetries(
+                        () -> replace(where, table.getStamp(), table.getContent(), changed),
+                        ClusterSettingsEditor::isRetryable)
+                // An earlier attempt may have succeeded.
+                || describe(where).getTable().getStamp().equals(table.getStamp());
+    }
+
+    private SettingsStamp stamp(Optional<SettingsStamp> before) {
+        if (before.isPresent()) {
+            return before.get().toBuilder()
+                    .setVersion(before.get().getVersion() + 1)
+                    .build();
+        }
+        byte[] cluster = new byte[16];
+        random.nextBytes(cluster);
+        return SettingsStamp.newBuilder()
+                .setClusterId(ByteString.copyFrom(cluster))
+                .setEra(1)
+                .setHome(groups.stream().map(Group::name).sorted().findFirst().orElseThrow())
+                .setVersion(1)
+                .build();
+    }
+
+    private Group home(String name) {
+        return groups.stream()
+                .filter(group -> group.name().equals(name))
+                .findFirst()
+                .orElseThrow(() -> CommandFailure.unreachable("the home broker group " + name
+                        + ", which handles changes to users and permissions, is not registered with the name"
+                        + " servers. If that broker group is permanently lost, select another home with 'argosy"
+                        + " cluster home GROUP'"));
+    }
+
+    /** Replaces the settings with a compare-and-set on the version. Returns false if a concurrent change won. */
+    private boolean replace(Group where, SettingsStamp stamp, ByteString content, OptionalLong changed) {
+        ReplaceSettingsRequest.Builder request = ReplaceSettingsRequest.newBuilder()
+                .setTable(SettingsTable.newBuilder().setStamp(stamp).setContent(content));
+        changed.ifPresent(request::setChanged);
+        return !admin.askOnce(where, stub -> stub.replaceSettings(request.build()))
+                .getOutdated();
+    }
+
+    /**
+     * Waits up to five seconds until every replica has the settings, then reports those that do not. Their clients are
+     * still authorized with the old settings.
+     */
+    private void awaitCopies(SettingsStamp stamp) {
+        long endNanos = System.nanoTime() + COPIED_NANOS;
+        List<ReplicaResult<DescribeSettingsResponse>> late;
+        do {
+            late = this.<DescribeSettingsResponse>queryAll(group -> admin.askEach(
+                            group.replicas(),
+                            stub -> stub.describeSettings(DescribeSettingsRequest.getDefaultInstance())))
+                    .stream()
+                    .filter(said -> said.answer()
+                            .filter(answer -> answer.hasTable()
+                                    && AGE.compare(answer.getTable().getStamp(), stamp) >= 0)
+                            .isEmpty())
+                    .toList();
+            if (late.isEmpty()) {
+                return;
+            }
+            LockSupport.parkNanos(PAUSE_NANOS);
+        } while (System.nanoTime() - endNanos < 0
+                // Do not wait for replicas that are down.
+                && late.stream()
+                        .anyMatch(said ->
+                                said.replica().connected() || said.answer().isPresent()));
+        List<String> addresses =
+                late.stream().map(said -> said.replica().clientAddress()).toList();
+        common.note("note: the change was applied, but these replicas have not confirmed it yet: "
+                + String.join(", ", addresses));
+    }
+
+    /** Queries all broker groups in parallel, and returns the responses of all their replicas. */
+    <T> List<ReplicaResult<T>> queryAll(Function<Group, List<ReplicaResult<T>>> ask) {
+        return ParallelRequests.ask(groups, ask).stream()
+                .map(Supplier::get)
+                .flatMap(List::stream)
+                .toList();
+    }
+}

@@ -1,0 +1,43 @@
+package io.argosy.cli.users;
+
+import io.argosy.proto.v1.ClusterSettings;
+import io.argosy.proto.v1.MissingRight;
+import io.argosy.wire.name.Namespaces;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Maps each user to the namespaces in which it has permissions, to detect attempts to access other tenants' namespaces.
+ */
+final class UserNamespaceIndex {
+
+    private final List<String> isolated;
+
+    /** The namespaces of each user. The empty string stands for resources outside any namespace. */
+    private final Map<String, Set<String>> byUser = new HashMap<>();
+
+    UserNamespaceIndex(ClusterSettings settings) {
+        this.isolated = settings.getNamespacesList();
+        settings.getGrantsList()
+                .forEach(grant -> byUser.computeIfAbsent(grant.getUser(), user -> new HashSet<>())
+                        .add(namespace(grant.getResource())));
+    }
+
+    /** Returns whether the user already has permissions in the resource's namespace, or has no permissions at all. */
+    boolean has(MissingRight right) {
+        Set<String> own = byUser.getOrDefault(right.getUser(), Set.of());
+        return own.isEmpty() || own.contains(namespace(right.getResource()));
+    }
+
+    /** Returns the isolated namespace of a resource such as {@code topic:shop%orders}, or an empty string. */
+    private String namespace(String resource) {
+        String name = resource.substring(resource.indexOf(':') + 1);
+        return isolated.stream()
+                .filter(each -> !Namespaces.strip(each, name).equals(name))
+                .findFirst()
+                .orElse("");
+    }
+}

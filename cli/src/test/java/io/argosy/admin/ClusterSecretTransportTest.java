@@ -1,0 +1,82 @@
+package io.argosy.admin;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.argosy.cli.LoneNamesrv;
+import io.argosy.wire.auth.ClusterSecret;
+import io.argosy.wire.auth.PeerAuthenticator;
+import io.argosy.wire.auth.PeerCredentials;
+import io.argosy.wire.grpc.PeerEndpoints;
+import io.argosy.wire.tls.CertificateAuthority;
+import io.argosy.wire.tls.PeerFiles;
+import io.argosy.wire.tls.PemCodec;
+import io.argosy.wire.tls.PemFiles;
+import io.argosy.wire.tls.TlsUse;
+import io.grpc.Server;
+import io.grpc.Status;
+import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+final class ClusterSecretTransportTest {
+
+    @TempDir
+    private Path folder;
+
+    /** Brokers that are older than access control have none; of those that are silent, nothing is known. */
+    @Test
+    void aBrokerThatDoesNotKnowACallIsToldFromOneThatIsSilent() throws IOException {
+        ClusterSecretTransport door = new ClusterSecretTransport(
+                ClusterSecret.load(LoneNamesrv.secret(folder)), Optional.empty(), Duration.ofSeconds(1));
+
+        CommandFailure older = door.explain("b:1", Status.UNIMPLEMENTED);
+
+        assertThat(older.isUnsupported()).isTrue();
+        assertThat(older.isRetryable()).isFalse();
+        assertThat(older)
+                .hasMessage("the broker at b:1 runs an older version that does not support this command; upgrade it");
+        assertThat(door.explain("b:1", Status.UNAVAILABLE).isUnsupported()).isFalse();
+        assertThat(door.explain("b:1", Status.DEADLINE_EXCEEDED).isUnsupported())
+                .isFalse();
+    }
+
+    /** The secret is right, and the operator must not look there. */
+    @Test
+    void certificateThatDoesNotNameTheServerIsToldFromAWrongSecret() throws Exception {
+        SecureRandom random = new SecureRandom();
+        Duration day = Duration.ofDays(1);
+        ClusterSecret secret = ClusterSecret.load(LoneNamesrv.secret(folder));
+        CertificateAuthority authority = CertificateAuthority.create(Instant.now(), day, random);
+        CertificateAuthority.IssuedCertificate issued = authority.forServer("broker-1", Instant.now(), day, random);
+        Optional<PeerFiles> files = Optional.of(new PeerFiles(
+                new PemFiles(
+                        Files.writeString(folder.resolve("server.pem"), PemCodec.of(issued.certificate())),
+                        Files.writeString(folder.resolve("server.key"), PemCodec.of(issued.key()))),
+                Files.writeString(folder.resolve("authority.pem"), PemCodec.of(authority.certificate()))));
+        NettyServerBuilder builder = PeerEndpoints.listener(new InetSocketAddress("127.0.0.2", 0), 1 << 20);
+        new PeerAuthenticator(PeerCredentials.of(secret, files, TlsUse.REQUIRED, random), random, System::nanoTime)
+                .guard(builder);
+        Server server = builder.build().start();
+        try {
+            assertThatThrownBy(() -> new ClusterSecretTransport(secret, files, Duration.ofSeconds(20))
+                            .connect("127.0.0.2:" + server.getPort()))
+                    .isInstanceOfSatisfying(
+                            CommandFailure.class,
+                            failure -> assertThat(failure.exitCode()).isEqualTo(CliExitCodes.NOT_REACHABLE))
+                    .hasMessageStartingWith("the certificate of 127.0.0.2:" + server.getPort() + " is not trusted: ")
+                    .hasMessageContaining("matching IP address 127.0.0.2")
+                    .hasMessageNotContaining("secret");
+        } finally {
+            server.shutdownNow();
+        }
+    }
+}

@@ -1,0 +1,36 @@
+package io.argosy.cli.output;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import org.junit.jupiter.api.Test;
+
+final class TerminalScreenTest {
+
+    private final StringWriter drawn = new StringWriter();
+
+    private String shown(int rows, String text) {
+        new TerminalScreen(new PrintWriter(drawn), () -> rows).show(text);
+        return drawn.toString()
+                .replace("\u001b[H", "<top>")
+                .replace("\u001b[K", "")
+                .replace("\u001b[J", "<end>");
+    }
+
+    @Test
+    void theNextTextTakesThePlaceOfTheLast() {
+        assertThat(shown(24, "one\ntwo\n").lines()).containsExactly("<top>one", "two", "<end>");
+    }
+
+    /** Else the terminal would scroll, and its first lines say most. */
+    @Test
+    void whatHasNoRoomIsCounted() {
+        assertThat(shown(4, "1\n2\n3\n4\n5\n").lines()).containsExactly("<top>1", "2", "... and 3 more lines", "<end>");
+    }
+
+    @Test
+    void aTextDoesNotCommandTheTerminal() {
+        assertThat(shown(24, "a\u001b[2Jb")).contains("a\\u001b[2Jb");
+    }
+}

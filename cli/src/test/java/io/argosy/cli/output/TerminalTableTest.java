@@ -1,0 +1,240 @@
+package io.argosy.cli.output;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.admin.format.ColumnLayout;
+import io.argosy.admin.format.OutputFields;
+import io.argosy.admin.format.OutputFields.Heading;
+import io.argosy.admin.format.TextTable;
+import java.io.IOException;
+import java.lang.reflect.Field;
+import java.lang.reflect.Modifier;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+final class TerminalTableTest {
+
+    private static final List<Heading> LAYOUT = List.of(
+            new Heading("CLIENT", ColumnLayout.PLAIN.wrapped()),
+            new Heading("GROUP", ColumnLayout.PLAIN.leftOut(1)),
+            new Heading("LAG", ColumnLayout.PLAIN));
+
+    /** Of all commands, by the class that has it. */
+    private static Map<String, List<Heading>> tables() throws IOException, ReflectiveOperationException {
+        Map<String, List<Heading>> tables = new TreeMap<>();
+        try (Stream<Path> cli = Files.walk(Path.of("target/classes"));
+                Stream<Path> library = Files.walk(Path.of("../console/target/classes/io/argosy/admin"))) {
+            for (Path file : Stream.concat(cli, library)
+                    .filter(each -> each.toString().endsWith(".class"))
+                    .toList()) {
+                String name = file.toString()
+                        .replaceFirst(".*target/classes/", "")
+                        .replace('/', '.')
+                        .replaceFirst("\\.class$", "");
+                for (Field field : Class.forName(name).getDeclaredFields()) {
+                    if (field.getType() == OutputFields.class && Modifier.isStatic(field.getModifiers())) {
+                        field.setAccessible(true);
+                        tables.put(name + "." + field.getName(), ((OutputFields<?>) field.get(null)).headings());
+                    }
+                }
+            }
+        }
+        tables.values().removeIf(List::isEmpty); // That is JSON alone.
+        assertThat(tables).hasSizeGreaterThan(20);
+        return tables;
+    }
+
+    private static final int NARROW = 80;
+
+    /** Titles of columns with numbers. */
+    private static final Set<String> NUMBERS = Set.of(
+            "QUEUES",
+            "QUEUE",
+            "MIN OFFSET",
+            "MAX OFFSET",
+            "MESSAGES",
+            "WRITTEN",
+            "DONE BELOW",
+            "DONE ABOVE",
+            "IN FLIGHT",
+            "LAG",
+            "DELETED UNREAD",
+            "OFFSET",
+            "ATTEMPT",
+            "ATTEMPTS",
+            "LETTERS",
+            "DEAD LETTERS",
+            "TAKEN/S",
+            "ARRIVING/S",
+            "CLIENTS",
+            "ASKED",
+            "TO",
+            "AGAIN",
+            "SKIPPED",
+            "TERM",
+            "LAST",
+            "COMMIT",
+            "APPLIED",
+            "LOG MIB",
+            "KNOWS",
+            "LEVEL");
+
+    private static final String NAME = "returns-of-the-european-warehouse";
+    private static final String ID = "0127C4A6B8863C1F7D0B3B50CE02289AFB";
+    private static final String HANDLE = "AQAAAAcAAAGim1_0IgAA".repeat(6);
+
+    /** As long as it is in real clusters. */
+    private static String cell(Heading heading) {
+        String title = heading.title();
+        if (heading.look().handle()) {
+            return HANDLE;
+        }
+        if (heading.look().text()) {
+            return "some words of a long text, more of them than a line of a terminal has room for, and one more";
+        }
+        if (NUMBERS.contains(title)) {
+            return "1234567";
+        }
+        return switch (title) {
+            case "ID", "MESSAGE ID" -> ID;
+            case "DUE", "WHEN", "FROM", "FIRST", "PAUSED UNTIL", "NEXT ATTEMPT FROM" -> "2026-12-22T01:31:26.626Z";
+            case "LAG TIME" -> "47h";
+            case "CLIENT" -> "worker-7c9d@4711@0@2m4x1";
+            case "TOPIC", "GROUP", "BROKER GROUP", "REPLICA", "FEATURE" -> NAME;
+            default -> "read-write";
+        };
+    }
+
+    /** Names, ids and handles are there to be copied. */
+    @Test
+    void noTableBreaksWhatPeopleCopy() throws IOException, ReflectiveOperationException {
+        for (Map.Entry<String, List<Heading>> each : tables().entrySet()) {
+            List<Heading> layout = each.getValue();
+            List<String> row = layout.stream().map(TerminalTableTest::cell).toList();
+
+            List<String> lines =
+                    TextTable.of(layout, List.of(row), NARROW).lines().toList();
+
+            String wide = row.contains(HANDLE) ? HANDLE : "no handle";
+            assertThat(lines)
+                    .as(each.getKey())
+                    .allMatch(line -> line.length() <= NARROW || line.strip().equals(wide));
+            assertThat(lines.get(0).strip())
+                    .as(each.getKey())
+                    .startsWith(layout.get(0).title());
+            for (int i = 0; i < row.size(); i++) {
+                Heading heading = layout.get(i);
+                String cell = row.get(i);
+                if (!heading.look().text() && heading.look().leftOut() == 0) {
+                    assertThat(lines).as(each.getKey() + ", " + heading.title()).anyMatch(line -> line.contains(cell));
+                }
+            }
+            assertThat(TerminalTable.of(layout, List.of(row)).lines())
+                    .as("without a terminal " + each.getKey() + " has all")
+                    .containsExactly(TextTable.of(layout, List.of(row), Integer.MAX_VALUE)
+                            .lines()
+                            .toArray(String[]::new))
+                    .hasSize(2)
+                    .last()
+                    .satisfies(line -> assertThat(line).contains(row));
+        }
+    }
+
+    @Test
+    void theFirstColumnIsAlwaysShown() throws IOException, ReflectiveOperationException {
+        for (Map.Entry<String, List<Heading>> each : tables().entrySet()) {
+            List<Heading> layout = each.getValue();
+
+            assertThat(layout.get(0).look().leftOut()).as(each.getKey()).isZero();
+        }
+    }
+
+    @Test
+    void columnsAreLeftOutInTheirOrderAndOnlyAsManyAsNeeded() {
+        List<Heading> layout = List.of(
+                new Heading("TOPIC", ColumnLayout.PLAIN),
+                new Heading("TYPE", ColumnLayout.PLAIN.leftOut(2)),
+                new Heading("FULL", ColumnLayout.PLAIN.leftOut(1)));
+        List<List<String>> rows = List.of(List.of("orders", "normal", "delete-oldest"));
+
+        assertThat(TextTable.of(layout, rows, 29)).contains("orders  normal  delete-oldest");
+        assertThat(TextTable.of(layout, rows, 28)).contains("orders  normal").doesNotContain("FULL", "delete-oldest");
+        assertThat(TextTable.of(layout, rows, 13)).contains("orders").doesNotContain("TYPE", "normal");
+    }
+
+    @Test
+    void aColumnThatSaysNothingIsNotShown() {
+        List<Heading> layout = List.of(
+                new Heading("GROUP", ColumnLayout.PLAIN),
+                new Heading("LAG", ColumnLayout.SPARSE),
+                new Heading("PAUSED", ColumnLayout.SPARSE));
+
+        assertThat(TextTable.of(layout, List.of(List.of("billing", "", ""), List.of("mails", "5", "")), 80)
+                        .lines())
+                .containsExactly("GROUP    LAG", "billing", "mails    5");
+    }
+
+    @Test
+    void numbersAreRightAlignedAndTextIsNot() {
+        String table = TerminalTable.of(
+                LAYOUT, List.of(List.of("a", "billing", "10"), List.of("long name", "b", "-"), List.of("", "c", "5")));
+
+        assertThat(table.lines())
+                .containsExactly(
+                        "CLIENT     GROUP    LAG", // as wide as the widest cell
+                        "a          billing   10",
+                        "long name  b          -",
+                        "           c          5");
+    }
+
+    @Test
+    void wideCharactersCountTwice() {
+        String table =
+                TerminalTable.of(LAYOUT, List.of(List.of("注文サービス", "請求", "1"), List.of("orders", "billing", "2")));
+
+        assertThat(table.lines())
+                .containsExactly(
+                        "CLIENT        GROUP    LAG", // the next line is as wide on a terminal
+                        "注文サービス  請求       1",
+                        "orders        billing    2");
+    }
+
+    @Test
+    void textsAreBrokenBetweenWordsAndNumbersAreNot() {
+        String table = TextTable.of(
+                LAYOUT,
+                List.of(
+                        List.of("a-text-with-a-word-that-has-no-end-in-sight", "billing", "1234567890"),
+                        List.of("words of one line and words of the next one", "billing", "3"),
+                        List.of("注文サービス注文サービス注文サービス", "billing", "2")),
+                40);
+
+        assertThat(table.lines())
+                .hasSizeGreaterThan(4)
+                .allSatisfy(line -> assertThat(
+                                line.codePoints().map(c -> c > 0x2e80 ? 2 : 1).sum())
+                        .as(line)
+                        .isLessThanOrEqualTo(40));
+        assertThat(table).contains("1234567890").containsPattern("(?m)^words of one line and words +3$");
+        assertThat(table.replaceAll("[\\s\\d]|billing", ""))
+                .contains("a-text-with-a-word-that-has-no-end-in-sight")
+                .contains("注文サービス注文サービス注文サービス");
+    }
+
+    /** With the square of the rows this is more than an hour. */
+    @Test
+    void aTableOfManyRowsTakesNoLongerPerRow() {
+        List<List<String>> rows = IntStream.range(0, 50_000)
+                .mapToObj(i -> List.of("topic-" + i, "g1", Integer.toString(i)))
+                .toList();
+
+        assertThat(TerminalTable.of(LAYOUT, rows).lines()).hasSize(50_001);
+    }
+}

@@ -1,0 +1,235 @@
+package io.argosy.cli.users;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.argosy.admin.CliExitCodes;
+import io.argosy.cli.OperatedCluster;
+import io.argosy.cli.TestClusters;
+import io.argosy.client.ArgosyClient;
+import io.argosy.client.ArgosyException;
+import io.argosy.client.Message;
+import io.argosy.client.Producer;
+import io.argosy.client.ReceivedMessage;
+import io.argosy.client.SimpleConsumer;
+import io.argosy.proto.v2.Code;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Users and rights, as an operator brings them into a cluster that runs, and as its clients see that. */
+@Timeout(180)
+final class AccessControlCommandsTest {
+
+    @TempDir
+    private Path folder;
+
+    private OperatedCluster cluster;
+
+    @BeforeEach
+    void start() {
+        cluster = OperatedCluster.start(folder);
+    }
+
+    @AfterEach
+    void stop() {
+        cluster.close();
+    }
+
+    private ArgosyClient client(String user, String secret) {
+        return ArgosyClient.builder()
+                .endpoints(cluster.endpoints())
+                .accessKey(user, secret)
+                .build();
+    }
+
+    private static List<ReceivedMessage> exchange(ArgosyClient client) {
+        try (Producer producer = client.producer().build();
+                SimpleConsumer consumer =
+                        client.simpleConsumer("billing").subscribe("orders").build()) {
+            producer.send(Message.of("orders", new byte[] {1}));
+            List<ReceivedMessage> received = new ArrayList<>();
+            await().atMost(Duration.ofSeconds(60)).until(() -> {
+                received.addAll(consumer.receive(10, Duration.ofSeconds(30)));
+                return !received.isEmpty();
+            });
+            consumer.ack(received);
+            return received;
+        }
+    }
+
+    private static void refused(Code code, String text, Runnable action) {
+        assertThatThrownBy(action::run)
+                .isInstanceOf(ArgosyException.class)
+                .hasMessageContaining(text)
+                .satisfies(e -> assertThat(((ArgosyException) e).code()).isEqualTo(code.getNumber()));
+    }
+
+    @Test
+    void aRunningClusterGetsRightsWithoutOneRefusedCall() throws IOException {
+        assertThat(cluster.done("cluster", "access").out()).startsWith("off: ");
+        assertThat(cluster.run("cluster", "access", "on").err()).contains("argosy cluster access log");
+        assertThat(cluster.run("cluster", "access", "on", "--yes").err()).contains("superuser");
+        cluster.done("user", "create", "root", "--superuser");
+        String secret = cluster.done("user", "create", "shop", "-o", "json")
+                .json()
+                .get("secret")
+                .asText();
+        assertThat(cluster.run("user", "create", "shop").code()).isEqualTo(CliExitCodes.REFUSED);
+        cluster.done("cluster", "access", "log");
+
+        try (ArgosyClient shop = client("shop", secret);
+                ArgosyClient stranger = TestClusters.client(cluster.endpoints());
+                ArgosyClient forger = client("shop", "wrong")) {
+            exchange(shop);
+            JsonNode missing =
+                    cluster.done("acl", "missing", "-o", "json").json().get("items");
+            assertThat(missing)
+                    .extracting(right -> right.get("resource").asText())
+                    .contains("topic:orders", "group:billing");
+            assertThat(cluster.run("cluster", "access", "on").err()).contains("argosy acl missing");
+            for (JsonNode right : missing) {
+                // As an operator does: the command that is printed.
+                cluster.done(right.get("command")
+                        .asText()
+                        .replace("'", "")
+                        .substring("argosy ".length())
+                        .split(" ", -1));
+            }
+            assertThat(cluster.done("acl", "missing", "-o", "json").json().get("items"))
+                    .isEmpty();
+            exchange(forger);
+            assertThat(cluster.done("acl", "missing", "-o", "json").json().get("items"))
+                    .singleElement()
+                    .satisfies(
+                            key -> assertThat(key.get("problem").asText()).contains("no user 'shop' with this secret"));
+            assertThat(cluster.done("cluster", "access", "on"))
+                    .satisfies(on -> assertThat(on.out()).startsWith("on: "))
+                    .satisfies(on -> assertThat(on.err()).contains("access keys that belong to no user"));
+
+            exchange(shop);
+            refused(Code.UNAUTHORIZED, "it sends no access key", () -> exchange(stranger));
+            refused(Code.UNAUTHORIZED, "there is no user 'shop' with this secret", () -> exchange(forger));
+            try (Producer producer = shop.producer().build()) {
+                refused(
+                        Code.FORBIDDEN,
+                        "argosy acl grant shop publish topic:payments",
+                        () -> producer.send(Message.of("payments", new byte[1])));
+                producer.send(Message.of("orders", new byte[1]));
+                await().untilAsserted(() -> assertThat(cluster.done("user", "list", "-o", "json")
+                                .json()
+                                .get("items"))
+                        .anySatisfy(user -> {
+                            assertThat(user.get("name").asText()).isEqualTo("shop");
+                            assertThat(user.get("addresses").asInt()).isEqualTo(1);
+                        }));
+                cluster.done("acl", "revoke", "shop", "publish", "topic:orders");
+                await().untilAsserted(() -> refused(
+                        Code.FORBIDDEN,
+                        "lacks the permission",
+                        () -> producer.send(Message.of("orders", new byte[1]))));
+            }
+
+            cluster.done("cluster", "access", "off");
+            exchange(stranger);
+        }
+    }
+
+    @Test
+    void browsingNeedsOnlyThePermissionForWhatIsRead() throws IOException {
+        cluster.done("user", "create", "root", "--superuser");
+        String secret = cluster.done("user", "create", "shop", "-o", "json")
+                .json()
+                .get("secret")
+                .asText();
+        String secretFile =
+                Files.writeString(folder.resolve("shop.secret"), secret).toString();
+        cluster.done("acl", "grant", "shop", "subscribe", "topic:orders");
+        cluster.done("acl", "grant", "shop", "subscribe", "group:billing");
+        for (String topic : List.of("orders", "salaries")) {
+            cluster.done("topic", "create", topic, "--queues", "1");
+            cluster.done("produce", topic, "-m", "one of " + topic);
+        }
+        cluster.done("cluster", "access", "log");
+        cluster.done("consume", "orders", "--until-end", "--user", "shop", "--user-secret-file", secretFile);
+        assertThat(cluster.done("acl", "missing", "-o", "json").json().get("items"))
+                .isEmpty();
+
+        cluster.done("cluster", "access", "on");
+
+        assertThat(cluster.done("consume", "orders", "--until-end", "--user", "shop", "--user-secret-file", secretFile)
+                        .out())
+                .contains("one of orders");
+        assertThat(cluster.run("consume", "salaries", "--until-end", "--user", "shop", "--user-secret-file", secretFile)
+                        .err())
+                .contains("no permission on topic:salaries");
+    }
+
+    @Test
+    void aSecretChangesWithoutAnOutageAndTheCommandLineIsAUserToo() throws IOException {
+        Path given = Files.writeString(folder.resolve("given"), "what its clients have\n");
+        cluster.done("user", "create", "root", "--superuser", "--secret-from", given.toString());
+        cluster.done("user", "create", "second", "--superuser");
+        cluster.done("cluster", "access", "on", "--yes");
+        String next = cluster.done("user", "secret", "root", "-o", "json")
+                .json()
+                .get("secret")
+                .asText();
+        Path file = Files.writeString(folder.resolve("next"), next);
+
+        for (Path secret : List.of(given, file)) {
+            cluster.done("produce", "orders", "-m", "a", "--user", "root", "--user-secret-file", secret.toString());
+        }
+        assertThat(cluster.done("user", "list").out()).containsPattern("(?m)^root .* 2, old one used \\S+ ago");
+        cluster.done("user", "secret", "root", "--end");
+        assertThat(cluster.done("user", "list").out()).doesNotContain("old one used");
+        assertThat(cluster.run("produce", "orders", "-m", "a", "--user", "root", "--user-secret-file", given.toString())
+                        .err())
+                .contains("there is no user 'root' with this secret");
+        cluster.done("produce", "orders", "-m", "a", "--user", "root", "--user-secret-file", file.toString());
+        assertThat(cluster.run("produce", "orders", "-m", "a").err()).contains("it sends no access key");
+        List<String> bench =
+                List.of("bench", "produce", "--rate", "50", "--warm-up", "0", "--seconds", "0.5", "--slice", "0.5");
+        assertThat(cluster.run(bench.toArray(String[]::new)))
+                .satisfies(refused -> assertThat(refused.code()).isNotZero())
+                .satisfies(refused -> assertThat(refused.err()).contains("it sends no access key"));
+        List<String> withUser = new ArrayList<>(bench);
+        withUser.addAll(List.of("--user", "root", "--user-secret-file", file.toString()));
+        cluster.done(withUser.toArray(String[]::new));
+
+        assertThat(cluster.done("user", "alter", "root", "--messages-in", "100", "--connections", "50", "-o", "json")
+                        .json()
+                        .get("quotas")
+                        .toString())
+                .isEqualTo("{\"messagesIn\":100,\"connections\":50}");
+        cluster.done("user", "alter", "root", "--connections", "none");
+        assertThat(cluster.done("user", "list", "-o", "json")
+                        .json()
+                        .get("items")
+                        .findValues("quotas")
+                        .toString())
+                .contains("{\"messagesIn\":100}")
+                .doesNotContain("connections");
+        assertThat(cluster.run("user", "alter", "root", "--bytes-in", "0"))
+                .satisfies(refused -> assertThat(refused.code()).isEqualTo(CliExitCodes.USAGE))
+                .satisfies(refused -> assertThat(refused.err()).contains("use a number above 0, or 'none'"));
+
+        assertThat(cluster.done("acl", "test", "root", "publish", "topic:orders")
+                        .out())
+                .contains("root is a superuser");
+        cluster.done("user", "alter", "root", "--disabled", "true");
+        assertThat(cluster.run("acl", "test", "root", "publish", "topic:orders").code())
+                .isEqualTo(CliExitCodes.REFUSED);
+        assertThat(cluster.run("user", "delete", "second", "--yes").err()).contains("superuser");
+    }
+}

@@ -1,0 +1,177 @@
+package io.argosy.cli.users;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.admin.CliExitCodes;
+import io.argosy.cli.Run;
+import io.argosy.cli.SettingsGroups;
+import io.argosy.proto.v1.ClusterSettings;
+import io.argosy.proto.v1.User;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Users and rights are changed while their home, or another broker group, has trouble. */
+@Timeout(120)
+final class ClusterSettingsEditorTest {
+
+    @TempDir
+    private Path folder;
+
+    private SettingsGroups groups;
+
+    @BeforeEach
+    void start() throws IOException {
+        groups = new SettingsGroups(folder, "a", "b");
+    }
+
+    @AfterEach
+    void stop() {
+        groups.close();
+    }
+
+    private Run done(String... words) {
+        Run run = groups.run(words);
+        assertThat(run.code()).as(String.join(" ", words) + ": " + run.err()).isZero();
+        return run;
+    }
+
+    private static ClusterSettings withAnotherUser(ClusterSettings settings) {
+        return settings.toBuilder()
+                .addUsers(User.newBuilder().setName("another"))
+                .build();
+    }
+
+    private void assertSecretsOfShop(int count) {
+        assertThat(groups.group("a").settings().getUsersList())
+                .filteredOn(user -> user.getName().equals("shop"))
+                .singleElement()
+                .satisfies(shop -> assertThat(shop.getSecretsCount()).isEqualTo(count));
+    }
+
+    @Test
+    void tenantLimitsAreRejectedWhileAnyBrokerGroupWouldIgnoreThem() {
+        done("user", "create", "shop");
+        done("user", "alter", "shop", "--topics", "5");
+        groups.group("b").ignoreTenantLimits();
+        ClusterSettings before = groups.group("a").settings();
+
+        for (String command : new String[] {
+            "user alter shop --topics 6",
+            "user alter shop --groups 5",
+            "user alter shop --remoting-admin false",
+            "user create other --remoting-admin false"
+        }) {
+            assertThat(groups.run(command.split(" ", -1)).err()).contains("feature level 13", "broker group b");
+        }
+
+        assertThat(groups.group("a").settings()).isEqualTo(before);
+        done("user", "alter", "shop", "--connections", "5");
+        done("user", "alter", "shop", "--topics", "none");
+    }
+
+    @Test
+    void aSecretIsPrintedAlthoughTheLeaderDiedBeforeItCouldAnswer() {
+        groups.group("a").loseLeaderInNextChange(settings -> settings);
+        assertThat(done("user", "create", "shop").out()).contains("secret key");
+        assertSecretsOfShop(1);
+
+        groups.group("a").loseLeaderInNextChange(settings -> settings);
+        assertThat(done("user", "secret", "shop").out()).contains("secret key");
+        assertSecretsOfShop(2);
+    }
+
+    /** Those who come from RocketMQ have such. */
+    @Test
+    void aShortSecretIsTakenWithAWarning() throws IOException {
+        Path file = Files.writeString(folder.resolve("given"), "12345678");
+
+        Run created = done("user", "create", "shop", "--secret-from", file.toString());
+
+        assertThat(created.err()).contains("warning: a secret of 8 characters can be guessed");
+        assertSecretsOfShop(1);
+        Files.writeString(file, "\n");
+        assertThat(groups.run("user", "create", "other", "--secret-from", file.toString())
+                        .err())
+                .contains("given is empty");
+    }
+
+    @Test
+    void aUserThatIsNotThereIsNamed() {
+        done("user", "create", "shop");
+
+        assertThat(groups.run("acl", "test", "shopp", "publish", "topic:orders").err())
+                .contains("there is no user 'shopp'");
+        assertThat(groups.run("acl", "list", "shopp").err()).contains("there is no user 'shopp'");
+        assertThat(done("acl", "list", "shop").err()).isEmpty();
+    }
+
+    @Test
+    void aSecretIsPrintedAlthoughAnotherChangeCameAfterIt() {
+        groups.group("a").loseLeaderInNextChange(ClusterSettingsEditorTest::withAnotherUser);
+        assertThat(done("user", "create", "shop").out()).contains("secret key");
+
+        done("user", "delete", "another", "--yes");
+        groups.group("a").loseLeaderInNextChange(ClusterSettingsEditorTest::withAnotherUser);
+        assertThat(done("user", "secret", "shop").out()).contains("secret key");
+        assertSecretsOfShop(2);
+    }
+
+    /** Each command waits for a leader as long as it may, so they run side by side, each on a cluster of its own. */
+    @Test
+    void aHomeWithoutALeaderTakesNoChangeAndAnotherOneTakesOverOrReplacesItsUsers() throws IOException {
+        try (SettingsGroups moving = new SettingsGroups(Files.createDirectory(folder.resolve("moving")), "a", "b");
+                SettingsGroups replacing =
+                        new SettingsGroups(Files.createDirectory(folder.resolve("replacing")), "a", "b")) {
+            for (SettingsGroups each : List.of(groups, moving, replacing)) {
+                assertThat(each.run("user", "create", "shop").code()).isZero();
+                each.group("a").loseLeaderForGood();
+            }
+
+            List<Run> runs = Run.sideBySide(List.of(
+                    () -> groups.run("user", "create", "stock"),
+                    () -> moving.run("cluster", "home", "b"),
+                    () -> replacing.run("cluster", "home", "b", "--replace")));
+
+            assertThat(runs.get(0).err())
+                    .contains("argosy cluster home GROUP")
+                    .contains("The change may still take effect; in that case, the new secret key is ");
+            assertThat(runs.get(1).code()).as(runs.get(1).err()).isZero();
+            assertThat(moving.group("b").home()).isEqualTo("b");
+            assertThat(runs.get(2).code()).as(runs.get(2).err()).isZero();
+            assertThat(runs.get(2).err()).contains("warning: broker group a may still have");
+            assertThat(replacing.group("b").home()).isEqualTo("b");
+        }
+    }
+
+    @Test
+    void usersOfAGroupThatDoesNotAnswerAreNotSaidToBeMissing() {
+        done("user", "create", "shop");
+        groups.group("b").stop();
+
+        Run run = groups.run("cluster", "home", "b", "--replace");
+
+        assertThat(run.code()).isEqualTo(CliExitCodes.NOT_REACHABLE);
+        assertThat(run.err()).contains("needs broker group b, which is unavailable");
+    }
+
+    @Test
+    void accessControlIsNotSwitchedOnWhileRightsWereLeftOut() {
+        done("user", "create", "root", "--superuser");
+        done("cluster", "access", "log");
+        groups.group("b").loseCount();
+
+        assertThat(groups.run("cluster", "access", "on").err()).contains("argosy acl missing --forget");
+        assertThat(done("acl", "missing").err()).contains("the list is incomplete");
+        done("acl", "missing", "--forget");
+
+        assertThat(done("acl", "missing").err()).doesNotContain("incomplete");
+        done("cluster", "access", "on");
+    }
+}

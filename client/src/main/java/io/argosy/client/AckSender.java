@@ -1,0 +1,153 @@
+package io.argosy.client;
+
+import io.argosy.client.ConsumerCalls.MessageHandle;
+import io.argosy.client.ConsumerCalls.TopicLocation;
+import io.argosy.client.LeaseRenewer.Lease;
+import io.argosy.client.internal.CallFailure;
+import io.argosy.client.internal.ClusterLink;
+import io.argosy.proto.v2.Code;
+import io.argosy.wire.protocol.LeaseRenewal;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Sends a push consumer's acknowledgements and negative acknowledgements, and retries each until the broker confirms it.
+ * The lease is renewed until then. Acknowledgements that arrive while a request is in flight share the next request.
+ * Guarded by its monitor, because listener threads add and network threads take.
+ */
+@SuppressWarnings("FutureReturnValueIgnored") // whenComplete handles both outcomes.
+final class AckSender {
+
+    private static final Logger log = LoggerFactory.getLogger(AckSender.class);
+
+    private static final int ENTRIES_MAX = 512;
+    private static final long PAUSE_MILLIS_MIN = 250;
+    private static final long PAUSE_MILLIS_MAX = 8_000;
+
+    private static final class AckQueue {
+        final Deque<Lease> waiting = new ArrayDeque<>();
+        boolean inFlight;
+    }
+
+    private final ClusterLink link;
+    private final ConsumerCalls calls;
+    private final LeaseRenewer leases;
+    private final BooleanSupplier closed;
+    private final Map<TopicLocation, AckQueue> lanes = new HashMap<>();
+    private int open;
+    private CompletableFuture<Void> idle = CompletableFuture.completedFuture(null);
+
+    /**
+     * Creates the sender for one push consumer.
+     *
+     * @param closed whether the consumer is closed, after which the broker redelivers its messages to other consumers
+     */
+    AckSender(ClusterLink link, ConsumerCalls calls, LeaseRenewer leases, BooleanSupplier closed) {
+        this.link = link;
+        this.calls = calls;
+        this.leases = leases;
+        this.closed = closed;
+    }
+
+    void ack(Lease lease) {
+        List<Lease> batch;
+        AckQueue lane;
+        synchronized (this) {
+            if (open++ == 0) {
+                idle = new CompletableFuture<>();
+            }
+            lane = lanes.computeIfAbsent(lease.handle.place(), each -> new AckQueue());
+            lane.waiting.add(lease);
+            batch = take(lane);
+        }
+        send(lane, batch);
+    }
+
+    /**
+     * Negatively acknowledges a message, so that it is redelivered after the delay.
+     *
+     * @param why the failure text for {@link ConsumerCalls#changeInvisible(MessageHandle, Duration, String)}
+     */
+    void nack(Lease lease, Duration delay, String why) {
+        callWithRetry(() -> calls.changeInvisible(lease.handle, delay, why), () -> leases.release(lease));
+    }
+
+    /** Returns a future that completes when every pending acknowledgement is confirmed or abandoned. */
+    synchronized CompletableFuture<Void> idle() {
+        return idle;
+    }
+
+    private List<Lease> take(AckQueue lane) {
+        if (lane.inFlight || lane.waiting.isEmpty()) {
+            return List.of();
+        }
+        lane.inFlight = true;
+        List<Lease> batch = new ArrayList<>(Math.min(ENTRIES_MAX, lane.waiting.size()));
+        while (!lane.waiting.isEmpty() && batch.size() < ENTRIES_MAX) {
+            batch.add(lane.waiting.remove());
+        }
+        return batch;
+    }
+
+    private void send(AckQueue lane, List<Lease> batch) {
+        if (batch.isEmpty()) {
+            return;
+        }
+        List<MessageHandle> handles = batch.stream().map(lease -> lease.handle).toList();
+        callWithRetry(() -> calls.ackOrFail(handles), () -> {
+            batch.forEach(leases::release);
+            List<Lease> next;
+            CompletableFuture<Void> nowIdle = null;
+            synchronized (this) {
+                open -= batch.size();
+                if (open == 0) {
+                    nowIdle = idle;
+                }
+                lane.inFlight = false;
+                next = take(lane);
+            }
+            if (nowIdle != null) {
+                nowIdle.complete(null);
+            }
+            send(lane, next);
+        });
+    }
+
+    private void callWithRetry(Supplier<CompletableFuture<?>> call, Runnable then) {
+        callWithRetry(call, link.nanoTime(), PAUSE_MILLIS_MIN, then);
+    }
+
+    private void callWithRetry(Supplier<CompletableFuture<?>> call, long beganNanos, long pauseMillis, Runnable then) {
+        call.get().whenComplete((answer, thrown) -> {
+            Throwable failure = thrown instanceof CompletionException ? thrown.getCause() : thrown;
+            long nextMillis = Math.min(PAUSE_MILLIS_MAX, 2 * pauseMillis);
+            if (failure == null || isLeaseEnded(failure)) {
+                then.run();
+            } else if (closed.getAsBoolean()
+                    || link.nanoTime() - beganNanos > LeaseRenewal.TOTAL_MAX.toNanos()
+                    || !link.after(pauseMillis, () -> callWithRetry(call, beganNanos, nextMillis, then))) {
+                log.warn("messages will be redelivered: {}", failure.getMessage());
+                then.run();
+            } else if (pauseMillis == PAUSE_MILLIS_MIN) {
+                log.warn("trying again: {}", failure.getMessage());
+            }
+        });
+    }
+
+    /** Returns whether the failure means that the lease has ended, so that a retry is pointless. */
+    private static boolean isLeaseEnded(Throwable failure) {
+        return failure instanceof CallFailure known
+                && (known.code() == Code.INVALID_RECEIPT_HANDLE_VALUE || known.code() == Code.TOPIC_NOT_FOUND_VALUE);
+    }
+}

@@ -1,0 +1,169 @@
+package io.argosy.client;
+
+import io.argosy.client.internal.admin.BrokerGroupAdmin.ListedGroup;
+import io.argosy.client.internal.admin.SettingsChangeRequests;
+import io.argosy.proto.v1.AdminGrpc;
+import io.argosy.proto.v1.ClientInfo;
+import io.argosy.proto.v1.ConfigureGroupRequest;
+import io.argosy.proto.v1.ConfigureGroupResponse;
+import io.argosy.proto.v1.DeleteGroupRequest;
+import io.argosy.proto.v1.DescribeGroupRequest;
+import io.argosy.proto.v1.DescribeGroupResponse;
+import io.argosy.proto.v1.GroupSettingsInfo;
+import io.argosy.proto.v1.SeekGroupRequest;
+import io.argosy.proto.v1.SoughtQueue;
+import io.argosy.proto.v2.Code;
+import io.argosy.wire.name.ResourceNames;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Function;
+
+/** Implements the consumer group operations of {@link ArgosyAdmin}. */
+record ConsumerGroupAdmin(AdminScope scope) {
+
+    boolean create(ConfigureGroupRequest request) {
+        AdminScope.Cluster cluster = scope.cluster();
+        if (!places(cluster.up(), request.getName()).isEmpty()) {
+            return false;
+        }
+        change(cluster, Map.of(), request);
+        return true;
+    }
+
+    void alter(ConfigureGroupRequest request) {
+        AdminScope.Cluster cluster = scope.cluster();
+        Map<String, DescribeGroupResponse> places = places(cluster.up(), request.getName());
+        if (places.isEmpty()) {
+            cluster.requireAll("no other broker group has consumer group " + request.getName());
+            throw AdminScope.noGroup(request.getName());
+        }
+        change(cluster, places, request);
+    }
+
+    /** Broker groups that are down copy the change when they return. */
+    private void change(
+            AdminScope.Cluster cluster, Map<String, DescribeGroupResponse> places, ConfigureGroupRequest request) {
+        List<GroupSettingsInfo> answers = configure(cluster.up(), places, request);
+        if (SettingsChangeRequests.ignoredIfAllFail(request, answers)) {
+            throw new ArgosyException.Refused(
+                    "some brokers are too old for ifAllFail and have changed only the other settings: upgrade them",
+                    Code.UNSUPPORTED_VALUE);
+        }
+        if (SettingsChangeRequests.ignoredAckTimeout(request, answers)) {
+            throw new ArgosyException.Refused(
+                    "some brokers are too old for ackTimeout and have changed only the other settings: upgrade them",
+                    Code.UNSUPPORTED_VALUE);
+        }
+        if (answers.stream().allMatch(answer -> answer.getOwn().getChangedMillis() == 0)) {
+            cluster.requireAll("the broker groups that have the change are too old to forward it");
+        }
+    }
+
+    /** @param places the broker groups that have the consumer group; the others create it */
+    private List<GroupSettingsInfo> configure(
+            List<String> brokerGroups, Map<String, DescribeGroupResponse> places, ConfigureGroupRequest change) {
+        Map<String, ConfigureGroupRequest> own = new TreeMap<>();
+        places.forEach((where, group) -> own.put(where, group.getSettings().getOwn()));
+        long nowMillis = scope.calls().now().toEpochMilli();
+        Function<String, ConfigureGroupRequest> request = where ->
+                SettingsChangeRequests.ofGroup(change, Optional.ofNullable(own.get(where)), own.values(), nowMillis);
+        String what = "configuring consumer group " + change.getName();
+        Map<String, ConfigureGroupResponse> done =
+                new TreeMap<>(scope.askEach(brokerGroups, AdminGrpc.getConfigureGroupMethod(), request, what));
+        // A consumer may have created the group in the meantime, with the default settings.
+        done.putAll(scope.askEach(
+                brokerGroups.stream().filter(where -> !done.containsKey(where)).toList(),
+                AdminGrpc.getConfigureGroupMethod(),
+                request.andThen(first -> first.toBuilder().setCreate(false).build()),
+                what));
+        return done.values().stream().map(ConfigureGroupResponse::getSettings).toList();
+    }
+
+    boolean delete(String name) {
+        // Every broker group must respond before anything is deleted.
+        Set<String> places = places(scope.brokerGroups(), name).keySet();
+        if (places.size() > 1) {
+            places.forEach(where -> requireNoConsumer(where, name));
+        }
+        DeleteGroupRequest request =
+                DeleteGroupRequest.newBuilder().setName(name).build();
+        scope.askEach(places, AdminGrpc.getDeleteGroupMethod(), any -> request, "deleting consumer group " + name);
+        return !places.isEmpty();
+    }
+
+    /** A broker group checks only its own consumers, so the others would already have deleted the consumer group. */
+    private void requireNoConsumer(String brokerGroup, String name) {
+        List<ClientInfo> consumers = scope.at(brokerGroup, "listing consumers").connectedClients(name);
+        if (!consumers.isEmpty()) {
+            throw new ArgosyException.Refused(
+                    "consumer group " + name + " has connected consumers, such as "
+                            + consumers.get(0).getClientId()
+                            + "; stop them first. A killed consumer stays listed for 2 minutes",
+                    Code.PRECONDITION_FAILED_VALUE);
+        }
+    }
+
+    Optional<GroupDescription> describe(String name) {
+        return places(scope.brokerGroups(), name).entrySet().stream()
+                .map(place -> GroupDescription.of(
+                        place.getKey(), place.getValue(), scope.calls().now()))
+                .reduce(GroupDescription::plus);
+    }
+
+    /** Returns the description from each of these broker groups that has the consumer group. */
+    Map<String, DescribeGroupResponse> places(List<String> brokerGroups, String name) {
+        DescribeGroupRequest request =
+                DescribeGroupRequest.newBuilder().setName(name).build();
+        return scope.askEach(
+                brokerGroups, AdminGrpc.getDescribeGroupMethod(), any -> request, "describing consumer group " + name);
+    }
+
+    List<GroupLag> list() {
+        Map<String, GroupLag> all = new TreeMap<>();
+        for (String brokerGroup : scope.brokerGroups()) {
+            for (ListedGroup group :
+                    scope.at(brokerGroup, "listing consumer groups").groups("", true)) {
+                // Redrive groups are internal: they only track which dead-letter messages were redriven.
+                if (!group.name().startsWith(ResourceNames.REDRIVE_PREFIX)) {
+                    all.merge(group.name(), GroupLag.of(group.figures().orElseThrow()), GroupLag::plus);
+                }
+            }
+        }
+        return List.copyOf(all.values());
+    }
+
+    /** Resets the offsets in all broker groups that host the topic. */
+    ArgosyAdmin.Sought seek(SeekGroupRequest request) {
+        List<String> brokerGroups = scope.brokerGroups();
+        List<String> withTopic = List.copyOf(
+                new TopicAdmin(scope).places(brokerGroups, request.getTopic()).keySet());
+        if (withTopic.isEmpty()) {
+            throw AdminScope.noTopic(request.getTopic());
+        }
+        Map<String, DescribeGroupResponse> knowing = places(brokerGroups, request.getGroup());
+        if (knowing.isEmpty()) {
+            throw AdminScope.noGroup(request.getGroup());
+        }
+        // Create the consumer group where it is missing, or it would read from the beginning there.
+        configure(
+                withTopic.stream().filter(where -> !knowing.containsKey(where)).toList(),
+                knowing,
+                ConfigureGroupRequest.newBuilder().setName(request.getGroup()).build());
+        List<SoughtQueue> queues = scope
+                .askEach(
+                        withTopic,
+                        AdminGrpc.getSeekGroupMethod(),
+                        any -> request,
+                        "resetting the offsets of consumer group " + request.getGroup())
+                .values()
+                .stream()
+                .flatMap(answer -> answer.getQueuesList().stream())
+                .toList();
+        return new ArgosyAdmin.Sought(
+                queues.stream().mapToLong(SoughtQueue::getAgain).sum(),
+                queues.stream().mapToLong(SoughtQueue::getSkipped).sum());
+    }
+}

@@ -1,0 +1,149 @@
+package io.argosy.client;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.argosy.client.internal.admin.BrokerGroupAdmin;
+import io.argosy.client.internal.admin.DeadLetterCursor;
+import io.argosy.proto.v1.AdminGrpc;
+import io.argosy.proto.v1.DeadLetter;
+import io.argosy.proto.v1.FindMessagesRequest;
+import io.argosy.proto.v1.FindMessagesResponse;
+import io.argosy.proto.v1.FoundMessage;
+import io.argosy.proto.v1.ListDeadLettersRequest;
+import io.argosy.proto.v1.ListDeadLettersResponse;
+import io.argosy.proto.v1.RedriveRequest;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.FilterExpression;
+import io.argosy.proto.v2.FilterType;
+import io.argosy.wire.name.ResourceNames;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/** Reads and redrives the dead-letter messages of one consumer group that match a filter. */
+record DeadLetterAdmin(AdminScope scope, String group, Filter filter) {
+
+    private record Place(int queueId, long offset) {}
+
+    List<ReceivedMessage> oldest(int max) {
+        List<String> brokerGroups = scope.brokerGroups();
+        List<ReceivedMessage> letters = new ArrayList<>();
+        brokerGroups.forEach(brokerGroup -> letters.addAll(read(brokerGroup, waiting(brokerGroup, max), max)));
+        if (letters.isEmpty()) {
+            requireGroup(brokerGroups);
+        }
+        return letters.stream()
+                .sorted(Comparator.comparing(ReceivedMessage::storedAt))
+                .limit(max)
+                .toList();
+    }
+
+    /** Returns the positions of the first messages of each queue that have not been redriven. */
+    private Set<Place> waiting(String brokerGroup, int max) {
+        Set<Place> places = new HashSet<>();
+        int queues = 1;
+        for (int queueId = 0; queueId < queues; queueId++) {
+            int before = places.size();
+            long from = 0;
+            long end;
+            do {
+                ListDeadLettersResponse page = page(brokerGroup, queueId, from);
+                page.getLettersList().forEach(letter -> places.add(new Place(letter.getQueueId(), letter.getOffset())));
+                queues = page.getEndOffsetsCount();
+                end = queueId < queues ? page.getEndOffsets(queueId) : 0;
+                from = page.getNextOffset();
+            } while (from < end && places.size() - before < max);
+        }
+        return places;
+    }
+
+    /** Reads the messages at these positions. The search also returns redriven messages, which are skipped. */
+    private List<ReceivedMessage> read(String brokerGroup, Set<Place> wanted, int max) {
+        FindMessagesRequest.Builder request = FindMessagesRequest.newBuilder()
+                .setTopic(ResourceNames.DEAD_LETTER_PREFIX + group)
+                .setTags(expression(FilterType.TAG))
+                .setSql(expression(FilterType.SQL));
+        List<ReceivedMessage> letters = new ArrayList<>();
+        int enough = Math.min(max, wanted.size());
+        while (letters.size() < enough) {
+            FindMessagesResponse page = scope.ask(
+                    brokerGroup,
+                    AdminGrpc.getFindMessagesMethod(),
+                    request.build(),
+                    "reading dead letters of " + group);
+            page.getMessagesList().stream()
+                    .filter(found -> wanted.contains(new Place(found.getQueueId(), found.getOffset())))
+                    .limit(enough - letters.size())
+                    .forEach(found -> letters.add(letter(brokerGroup, found)));
+            if (page.getNext().isEmpty()) {
+                break;
+            }
+            request.setNext(page.getNext());
+        }
+        return letters;
+    }
+
+    private ReceivedMessage letter(String brokerGroup, FoundMessage found) {
+        if (!found.getLacks().isEmpty()) {
+            throw new ArgosyException.Refused(
+                    "reading dead letters of " + group + " requires the permission '" + found.getLacks()
+                            + "'; ask an administrator for it",
+                    Code.FORBIDDEN_VALUE);
+        }
+        io.argosy.proto.v2.Message.Builder message;
+        try {
+            message = io.argosy.proto.v2.Message.newBuilder().mergeFrom(found.getMessage());
+        } catch (InvalidProtocolBufferException e) {
+            throw new IllegalStateException("a dead-letter message of " + group + " cannot be parsed", e);
+        }
+        message.getTopicBuilder().setName(found.getTopic());
+        message.getSystemPropertiesBuilder()
+                .setQueueId(found.getQueueId())
+                .setQueueOffset(found.getOffset())
+                .getStoreTimestampBuilder()
+                .setSeconds(found.getStoredMillis() / 1000)
+                .setNanos((int) (found.getStoredMillis() % 1000) * 1_000_000);
+        return new DeliveredMessage(message.build(), brokerGroup);
+    }
+
+    long redrive(boolean onlyToGroup) {
+        RedriveRequest template = RedriveRequest.newBuilder().setGroup(group).build();
+        List<String> brokerGroups = scope.brokerGroups();
+        long moved = 0;
+        for (String brokerGroup : brokerGroups) {
+            DeadLetterCursor left = new DeadLetterCursor(
+                    (queueId, from) -> page(brokerGroup, queueId, from), DeadLetterCursor.IN_ORDER_MAX);
+            for (List<DeadLetter> next = left.next(); !next.isEmpty(); next = left.next()) {
+                moved += scope.at(brokerGroup, "redriving dead letters of " + group)
+                        .redrive(template, onlyToGroup, next, BrokerGroupAdmin.REDRIVE_BATCH_MAX, sent -> {});
+            }
+        }
+        if (moved == 0) {
+            requireGroup(brokerGroups);
+        }
+        return moved;
+    }
+
+    /** Distinguishes a mistyped name from a consumer group without dead-letter messages. */
+    private void requireGroup(List<String> brokerGroups) {
+        if (new ConsumerGroupAdmin(scope).places(brokerGroups, group).isEmpty()) {
+            throw AdminScope.noGroup(group);
+        }
+    }
+
+    private ListDeadLettersResponse page(String brokerGroup, int queueId, long from) {
+        ListDeadLettersRequest request = ListDeadLettersRequest.newBuilder()
+                .setGroup(group)
+                .setTags(expression(FilterType.TAG))
+                .setSql(expression(FilterType.SQL))
+                .build();
+        return scope.at(brokerGroup, "listing dead letters of " + group).deadLetters(request, queueId, from);
+    }
+
+    /** Returns an empty string if all messages match, because any filter requires permission to read the messages. */
+    private String expression(FilterType type) {
+        FilterExpression wanted = filter.toProto();
+        return wanted.getType() == type && !filter.equals(Filter.ALL) ? wanted.getExpression() : "";
+    }
+}

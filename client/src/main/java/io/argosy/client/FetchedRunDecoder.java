@@ -1,0 +1,150 @@
+package io.argosy.client;
+
+import io.argosy.client.internal.FetchedRun;
+import io.argosy.wire.batch.CompactBatch;
+import io.argosy.wire.batch.CompactBatchCursor;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Lazily decodes the messages of a fetched run, which is a range of one stored batch. Not thread-safe. */
+abstract class FetchedRunDecoder {
+
+    private static final byte PUBLISH = 1;
+    private static final byte PUBLISH_VERSION = 1;
+
+    /**
+     * The positions in a PUBLISH command of the message count (2 bytes) and of the table that holds the length (4) and
+     * tag hash (4) of each message.
+     */
+    private static final int PUBLISH_COUNT_AT = 34;
+
+    private static final int PUBLISH_TABLE_AT = 36;
+    private static final int PUBLISH_ROW_BYTES = 8;
+
+    /** Signals that the fetched bytes are corrupt, or in a format that this client does not know. */
+    static final class CorruptRunException extends Exception {
+        private static final long serialVersionUID = 1L;
+
+        CorruptRunException(String message) {
+            super(message, null, false, false);
+        }
+    }
+
+    /** Validates the run's bytes and returns a decoder for them. */
+    static FetchedRunDecoder of(FetchedRun run, QueueRef queue) throws CorruptRunException {
+        ByteBuffer payload = run.payload();
+        byte kind = payload.remaining() > 1 ? payload.get(payload.position()) : 0;
+        return switch (kind) {
+            case CompactBatch.KIND -> compact(run, queue);
+            case PUBLISH -> published(run, queue);
+            default -> throw new CorruptRunException("a stored command of kind " + kind);
+        };
+    }
+
+    /** Returns the next {@code count} messages, or fewer if the run ends. */
+    abstract List<ReceivedMessage> next(int count);
+
+    private static FetchedRunDecoder compact(FetchedRun run, QueueRef queue) throws CorruptRunException {
+        if (CompactBatch.check(run.payload()) instanceof CompactBatch.CheckResult.Valid sound) {
+            CompactBatch batch = sound.batch();
+            requireInside(run, batch.count());
+            ByteBuffer bodies = batch.openBodies()
+                    .orElseThrow(() -> new CorruptRunException("the bodies of " + batch + " cannot be decompressed"))
+                    .asReadOnlyBuffer();
+            return new CompactBatchDecoder(
+                    run, new CompactMessage.SharedBatchData(batch, bodies, queue, run.timestampMillis()));
+        }
+        throw new CorruptRunException("a batch is corrupt");
+    }
+
+    private static FetchedRunDecoder published(FetchedRun run, QueueRef queue) throws CorruptRunException {
+        ByteBuffer payload = run.payload();
+        if (payload.remaining() < PUBLISH_TABLE_AT || payload.get(1) != PUBLISH_VERSION) {
+            throw new CorruptRunException("a stored command of " + payload.remaining() + " bytes");
+        }
+        int count = payload.getShort(PUBLISH_COUNT_AT) & 0xffff;
+        requireInside(run, count);
+        long end = PUBLISH_TABLE_AT + (long) count * PUBLISH_ROW_BYTES;
+        for (int i = 0; i < count && end <= payload.remaining(); i++) {
+            end += payload.getInt(PUBLISH_TABLE_AT + i * PUBLISH_ROW_BYTES) & 0xffffffffL;
+        }
+        if (end != payload.remaining()) {
+            throw new CorruptRunException("a stored command of " + payload.remaining() + " bytes instead of " + end);
+        }
+        return new PublishCommandDecoder(run, queue, count);
+    }
+
+    private static void requireInside(FetchedRun run, int count) throws CorruptRunException {
+        if (run.count() < 1 || run.firstOrdinal() < 0 || run.firstOrdinal() > count - run.count()) {
+            throw new CorruptRunException("messages " + run.firstOrdinal() + "+" + run.count() + " of " + count);
+        }
+    }
+
+    private static final class CompactBatchDecoder extends FetchedRunDecoder {
+
+        private final CompactMessage.SharedBatchData shared;
+        private final CompactBatchCursor cursor;
+        private final int endOrdinal;
+        private int ordinal;
+        private long offset;
+
+        CompactBatchDecoder(FetchedRun run, CompactMessage.SharedBatchData shared) {
+            this.shared = shared;
+            this.cursor = shared.batch().cursor();
+            this.ordinal = run.firstOrdinal();
+            this.endOrdinal = ordinal + run.count();
+            this.offset = run.baseOffset();
+        }
+
+        @Override
+        List<ReceivedMessage> next(int count) {
+            int end = Math.min(endOrdinal, ordinal + count);
+            List<ReceivedMessage> messages = new ArrayList<>(end - ordinal);
+            while (ordinal < end) {
+                cursor.moveTo(ordinal++);
+                messages.add(new CompactMessage(shared, offset++, cursor));
+            }
+            return messages;
+        }
+    }
+
+    private static final class PublishCommandDecoder extends FetchedRunDecoder {
+
+        private final ByteBuffer payload;
+        private final QueueRef queue;
+        private final long timestampMillis;
+        private final int endOrdinal;
+        private int ordinal;
+        private long offset;
+        private int position;
+
+        PublishCommandDecoder(FetchedRun run, QueueRef queue, int countInPayload) {
+            this.payload = run.payload();
+            this.queue = queue;
+            this.timestampMillis = run.timestampMillis();
+            this.endOrdinal = run.firstOrdinal() + run.count();
+            this.offset = run.baseOffset();
+            this.position = PUBLISH_TABLE_AT + countInPayload * PUBLISH_ROW_BYTES;
+            while (ordinal < run.firstOrdinal()) {
+                position += length(ordinal++);
+            }
+        }
+
+        private int length(int at) {
+            return payload.getInt(PUBLISH_TABLE_AT + at * PUBLISH_ROW_BYTES);
+        }
+
+        @Override
+        List<ReceivedMessage> next(int count) {
+            int end = Math.min(endOrdinal, ordinal + count);
+            List<ReceivedMessage> messages = new ArrayList<>(end - ordinal);
+            while (ordinal < end) {
+                int length = length(ordinal++);
+                messages.add(new StoredMessage(queue, offset++, timestampMillis, payload.slice(position, length)));
+                position += length;
+            }
+            return messages;
+        }
+    }
+}

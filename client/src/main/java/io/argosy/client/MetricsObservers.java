@@ -1,0 +1,99 @@
+package io.argosy.client;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+
+/**
+ * Notifies observers of every send and every listener call in one client. Without observers, it reads no clock and
+ * allocates nothing. Thread-safe.
+ */
+final class MetricsObservers {
+
+    /** A callback that runs on the thread that completes the operation. It must not block. */
+    interface Observer {
+
+        /** Reports a completed send. The failure is empty if the message was stored. */
+        void sent(String topic, Optional<ArgosyException> failure, long nanos);
+
+        void consumed(String group, String topic, boolean success, long nanos);
+    }
+
+    private final List<Observer> all = new CopyOnWriteArrayList<>();
+
+    void add(Observer observer) {
+        all.add(observer);
+    }
+
+    void remove(Observer observer) {
+        all.remove(observer);
+    }
+
+    boolean isEmpty() {
+        return all.isEmpty();
+    }
+
+    /** Returns the listener for a send that starts now, wrapped to time the send if there are observers. */
+    SendListener sending(Message message, SendListener listener) {
+        return all.isEmpty() ? listener : new TimedSend(message.topic(), listener);
+    }
+
+    /** Wraps a push consumer's listener so that its calls are observed. */
+    MessageListener consuming(String group, MessageListener listener) {
+        return message -> all.isEmpty() ? listener.consume(message) : timed(group, listener, message);
+    }
+
+    private ConsumeResult timed(String group, MessageListener listener, ReceivedMessage message) throws Exception {
+        long beganNanos = System.nanoTime();
+        ConsumeResult result = ConsumeResult.FAILURE;
+        try {
+            result = listener.consume(message);
+            return result;
+        } finally {
+            long nanos = System.nanoTime() - beganNanos;
+            for (Observer each : all) {
+                each.consumed(group, message.topic(), result == ConsumeResult.SUCCESS, nanos);
+            }
+        }
+    }
+
+    /**
+     * Notifies the observers first, so that a send is counted before it returns. The sender's listener is called even
+     * if an observer throws.
+     */
+    private final class TimedSend implements SendListener {
+        private final String topic;
+        private final SendListener sender;
+        private final long beganNanos = System.nanoTime();
+
+        TimedSend(String topic, SendListener sender) {
+            this.topic = topic;
+            this.sender = sender;
+        }
+
+        @Override
+        public void stored(SendReceipt receipt) {
+            try {
+                ended(Optional.empty());
+            } finally {
+                sender.stored(receipt);
+            }
+        }
+
+        @Override
+        public void failed(ArgosyException failure) {
+            try {
+                ended(Optional.of(failure));
+            } finally {
+                sender.failed(failure);
+            }
+        }
+
+        private void ended(Optional<ArgosyException> failure) {
+            long nanos = System.nanoTime() - beganNanos;
+            for (Observer each : all) {
+                each.sent(topic, failure, nanos);
+            }
+        }
+    }
+}

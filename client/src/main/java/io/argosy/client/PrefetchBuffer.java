@@ -1,0 +1,669 @@
+package io.argosy.client;
+
+import io.argosy.client.internal.CallFailure;
+import io.argosy.client.internal.ClientIdentity;
+import io.argosy.client.internal.ClusterLink;
+import io.argosy.client.internal.FetchStreamClient;
+import io.argosy.client.internal.FetchedRun;
+import io.argosy.client.internal.ParsedFetchResponse;
+import io.argosy.client.internal.ResponseCallback;
+import io.argosy.client.internal.RouteQueue;
+import io.argosy.client.internal.ServerStreamingCall;
+import io.argosy.client.internal.StaleRouteRefresher;
+import io.argosy.client.internal.StatusCodes;
+import io.argosy.client.internal.queues.QueueReader;
+import io.argosy.proto.v1.FetchRequest;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.MessagingServiceGrpc;
+import io.argosy.proto.v2.PullMessageRequest;
+import io.argosy.proto.v2.PullMessageResponse;
+import io.argosy.proto.v2.Status;
+import io.argosy.wire.grpc.MarshallerOverrides;
+import io.argosy.wire.protocol.ProtoTimes;
+import io.grpc.MethodDescriptor;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Prefetches the queues of a pull consumer into one bounded buffer. Thread-safe, but only one thread may poll. */
+final class PrefetchBuffer implements QueueReader, AutoCloseable {
+
+    private static final Logger log = LoggerFactory.getLogger(PrefetchBuffer.class);
+
+    private static final MethodDescriptor<PullMessageRequest, PullMessageResponse> PULL =
+            MarshallerOverrides.aliasing(MessagingServiceGrpc.getPullMessageMethod());
+
+    private static final long SOON_MILLIS = 20;
+
+    /** The size limit of one Fetch response. A small buffer or a large number of queues lowers it. */
+    private static final int FETCH_BYTES_MAX = 1 << 20;
+
+    private static final int RUN_BYTES_MIN = 64;
+
+    private static final int FETCH_BYTES_MIN = 64 << 10;
+
+    /** The number of responses to prefetch per queue, including the one being requested. */
+    private static final int RESPONSES_AHEAD = 2;
+
+    /** The number of consecutive corrupt responses after which the failure is reported. */
+    private static final int CORRUPT_MAX = 5;
+
+    /**
+     * The prefetch options.
+     *
+     * @param batchMax the maximum number of messages per poll
+     * @param bytesMax the buffer limit over all queues; each queue may exceed it by one response
+     * @param longPolling how long a server waits for new messages
+     */
+    record Limits(int batchMax, long bytesMax, Duration longPolling) {}
+
+    private final ClusterLink link;
+    private final ClientIdentity identity;
+    private final String group;
+    private final Filter filter;
+    private final int batchMax;
+    private final int bufferMessagesMax;
+    private final long bufferBytesMax;
+    private final Duration longPolling;
+    /**
+     * Guards the fields below. A lock is needed because {@link #poll} waits for network threads to fill the buffers.
+     */
+    private final ReentrantLock lock = new ReentrantLock();
+
+    private final Condition filled = lock.newCondition();
+    private final Map<QueueRef, QueuePrefetcher> readers = new LinkedHashMap<>();
+    private final Map<String, FetchStreamClient> fetchLinks = new HashMap<>();
+    private final Deque<QueuePrefetcher> withMessages = new ArrayDeque<>();
+    /** The readers that are paused until a poll frees space in the shared buffer. */
+    private final Deque<QueuePrefetcher> awaitingSpace = new ArrayDeque<>();
+
+    private long bufferedBytes;
+    private boolean closed;
+
+    PrefetchBuffer(ClusterLink link, ClientIdentity identity, String group, Filter filter, Limits limits) {
+        this.link = link;
+        this.identity = identity;
+        this.group = group;
+        this.filter = filter;
+        this.batchMax = limits.batchMax;
+        this.bufferMessagesMax = limits.batchMax * 2;
+        this.bufferBytesMax = limits.bytesMax;
+        this.longPolling = limits.longPolling;
+    }
+
+    @Override
+    public void begin(QueueRef queue, long offset) {
+        locked(() -> {
+            requireOpen();
+            readers.computeIfAbsent(queue, this::newReader).restart(offset);
+        });
+    }
+
+    @Override
+    public OptionalLong end(QueueRef queue) {
+        lock.lock();
+        try {
+            QueuePrefetcher reader = readers.remove(queue);
+            if (reader == null) {
+                return OptionalLong.empty();
+            }
+            reader.stop();
+            return OptionalLong.of(reader.position);
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Restarts reading the queue at the given offset. */
+    void seek(QueueRef queue, long offset) {
+        locked(() -> reader(queue).restart(offset));
+    }
+
+    /** Returns the offset of the next message that {@link #poll} will return. */
+    long position(QueueRef queue) {
+        lock.lock();
+        try {
+            return reader(queue).position;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Returns the position of every queue that is being read. */
+    Map<QueueRef, Long> positions() {
+        Map<QueueRef, Long> positions = new LinkedHashMap<>();
+        locked(() -> readers.forEach((queue, reader) -> positions.put(queue, reader.position)));
+        return positions;
+    }
+
+    /**
+     * Returns the next messages of one queue, in order, or an empty list if the deadline passes first.
+     *
+     * @param otherwise a condition that ends the poll early; it is also checked after each {@link #wake}
+     */
+    List<ReceivedMessage> poll(long deadlineNanos, BooleanSupplier otherwise) {
+        while (true) {
+            Optional<PolledChunk> piece = next(deadlineNanos, otherwise);
+            if (piece.isEmpty()) {
+                return List.of();
+            }
+            // Decode outside the lock, so that network threads can continue to fill the buffers.
+            List<ReceivedMessage> messages = piece.get().messages();
+            if (!messages.isEmpty()) {
+                return messages;
+            }
+        }
+    }
+
+    private Optional<PolledChunk> next(long deadlineNanos, BooleanSupplier otherwise) {
+        lock.lock();
+        try {
+            while (true) {
+                requireOpen();
+                if (otherwise.getAsBoolean()) {
+                    return Optional.empty();
+                }
+                QueuePrefetcher reader = withMessages.poll();
+                if (reader != null) {
+                    return Optional.of(reader.take());
+                }
+                long leftNanos = deadlineNanos - System.nanoTime();
+                if (leftNanos <= 0) {
+                    return Optional.empty();
+                }
+                long unused = filled.awaitNanos(leftNanos);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return Optional.empty();
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    @Override
+    public void wake() {
+        locked(() -> filled.signalAll());
+    }
+
+    @Override
+    public void close() {
+        locked(() -> {
+            closed = true;
+            readers.values().forEach(QueuePrefetcher::stop);
+            readers.clear();
+            fetchLinks.values().forEach(FetchStreamClient::close);
+            filled.signalAll();
+        });
+    }
+
+    private void requireOpen() {
+        if (closed) {
+            throw new ArgosyException.Closed("the consumer is closed");
+        }
+    }
+
+    private void locked(Runnable action) {
+        lock.lock();
+        try {
+            action.run();
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    private QueuePrefetcher reader(QueueRef queue) {
+        QueuePrefetcher reader = readers.get(queue);
+        if (reader == null) {
+            throw new IllegalStateException("queue " + queue + " is not assigned");
+        }
+        return reader;
+    }
+
+    private QueuePrefetcher newReader(QueueRef queue) {
+        return filter.equals(Filter.ALL) ? new FetchReader(queue) : new FilteredReader(queue);
+    }
+
+    /** The data that a poll removed from a buffer, not yet decoded into messages. */
+    private interface PolledChunk {
+
+        /** Decodes the messages. The result is empty if the data was corrupt or held none for this consumer group. */
+        List<ReceivedMessage> messages();
+    }
+
+    /**
+     * Prefetches one queue. Guarded by the lock. A reader waits for one event at a time, either a response or the end
+     * of a pause. Each wait has a turn number, and events of earlier turns are discarded, so nothing is read twice and
+     * a canceled request is never awaited.
+     */
+    private abstract class QueuePrefetcher {
+        final QueueRef queue;
+        long position;
+        long nextFetch;
+        private int turn;
+        private boolean waiting;
+        private int restarts;
+        private @Nullable CallFailure failure;
+
+        QueuePrefetcher(QueueRef queue) {
+            this.queue = queue;
+        }
+
+        void restart(long offset) {
+            stop();
+            position = offset;
+            nextFetch = offset;
+            fetch();
+        }
+
+        void restartInNewTopic(long offset) {
+            log.warn("the topic was deleted and created again; restarting queue={} offset={}", queue, offset);
+            restart(offset);
+        }
+
+        void stop() {
+            restarts++;
+            waiting = false;
+            failure = null;
+            withMessages.remove(this);
+            awaitingSpace.remove(this);
+            cancel();
+            clear();
+        }
+
+        /** Cancels the request in flight. */
+        abstract void cancel();
+
+        abstract void clear();
+
+        abstract boolean isEmpty();
+
+        /** Returns whether this queue has buffered enough, regardless of the shared limit. */
+        abstract boolean full();
+
+        /** Sends the next read request, whose response belongs to the given turn. */
+        abstract void sendRequest(int turn);
+
+        /** Removes messages from the buffer, which must not be empty. */
+        abstract PolledChunk takeMessages();
+
+        void fetch() {
+            if (waiting || closed || failure != null || full()) {
+                return;
+            }
+            if (bufferedBytes >= bufferBytesMax && !isEmpty()) {
+                if (!awaitingSpace.contains(this)) {
+                    awaitingSpace.add(this);
+                }
+                return;
+            }
+            sendRequest(nextTurn());
+        }
+
+        private int nextTurn() {
+            waiting = true;
+            return ++turn;
+        }
+
+        /** Runs the action under the lock if the event belongs to the turn that this reader is waiting for. */
+        void arrived(int forTurn, Runnable action) {
+            lock.lock();
+            try {
+                if (waiting && forTurn == turn) {
+                    waiting = false;
+                    action.run();
+                }
+            } catch (RuntimeException e) {
+                log.error("a response could not be read queue={} offset={}", queue, nextFetch, e);
+                failed(new CallFailure(
+                        CallFailure.Kind.REFUSED, 0, "reading " + queue + " at offset " + nextFetch + " failed: " + e));
+            } finally {
+                lock.unlock();
+            }
+        }
+
+        int restarts() {
+            return restarts;
+        }
+
+        /** Signals {@link #poll} that this reader has messages or a failure. */
+        void offer() {
+            if (!withMessages.contains(this)) {
+                withMessages.add(this);
+                filled.signal();
+            }
+        }
+
+        void fetchLater(long delayMillis) {
+            int pause = nextTurn();
+            if (!link.after(delayMillis, () -> arrived(pause, this::fetch))) {
+                failed(new CallFailure(CallFailure.Kind.CLOSED, 0, "the client was closed"));
+            }
+        }
+
+        void failed(CallFailure why) {
+            if (StaleRouteRefresher.isIndicatedBy(why)) {
+                link.staleRoutes().watch(queue.topic());
+            }
+            failure = why;
+            offer();
+        }
+
+        PolledChunk take() {
+            if (isEmpty()) {
+                CallFailure why = failure == null
+                        ? new CallFailure(CallFailure.Kind.REFUSED, 0, "nothing to read in " + queue)
+                        : failure;
+                failure = null;
+                fetch();
+                throw ArgosyException.of(why);
+            }
+            PolledChunk piece = takeMessages();
+            if (!isEmpty() || failure != null) {
+                withMessages.add(this);
+            }
+            fetch();
+            while (bufferedBytes < bufferBytesMax && !awaitingSpace.isEmpty()) {
+                awaitingSpace.remove().fetch();
+            }
+            return piece;
+        }
+    }
+
+    /** Reads batches in their stored format over the Fetch stream of the queue's broker group. */
+    private final class FetchReader extends QueuePrefetcher {
+        private final FetchStreamClient fetchLink;
+        private final Deque<BufferedRun> buffer = new ArrayDeque<>();
+        private long ownBytes;
+        private FetchStreamClient.@Nullable PendingFetch pendingFetch;
+        /** The number of consecutive corrupt responses. */
+        private int broken;
+
+        FetchReader(QueueRef queue) {
+            super(queue);
+            this.fetchLink =
+                    fetchLinks.computeIfAbsent(queue.group(), group -> new FetchStreamClient(link, group, identity));
+        }
+
+        @Override
+        void cancel() {
+            if (pendingFetch != null) {
+                fetchLink.forget(pendingFetch);
+                pendingFetch = null;
+            }
+        }
+
+        @Override
+        void clear() {
+            buffer.clear();
+            bufferedBytes -= ownBytes;
+            ownBytes = 0;
+        }
+
+        @Override
+        boolean isEmpty() {
+            return buffer.isEmpty();
+        }
+
+        @Override
+        boolean full() {
+            return ownBytes > (long) (RESPONSES_AHEAD - 1) * fetchBytes();
+        }
+
+        private int fetchBytes() {
+            long share = bufferBytesMax / RESPONSES_AHEAD / Math.max(1, readers.size());
+            return (int) Math.max(FETCH_BYTES_MIN, Math.min(FETCH_BYTES_MAX, share));
+        }
+
+        @Override
+        void sendRequest(int turn) {
+            pendingFetch = fetchLink.fetch(
+                    FetchRequest.newBuilder()
+                            .setTopic(queue.topic())
+                            .setGroup(group)
+                            .setQueueId(queue.queueId())
+                            .setOffset(nextFetch)
+                            .setBytesMax(fetchBytes())
+                            .setWaitMillis((int) longPolling.toMillis()),
+                    ResponseCallback.of(
+                            answer -> arrived(turn, () -> accept(answer)), why -> arrived(turn, () -> failed(why))));
+        }
+
+        private void accept(ParsedFetchResponse answer) {
+            pendingFetch = null;
+            switch (answer.code()) {
+                case Code.OK_VALUE -> {
+                    for (FetchedRun run : answer.runs()) {
+                        BufferedRun buffered = new BufferedRun(run);
+                        buffer.add(buffered);
+                        ownBytes += buffered.bytes();
+                        bufferedBytes += buffered.bytes();
+                    }
+                    nextFetch = answer.nextOffset();
+                    offer();
+                    fetch();
+                }
+                case Code.MESSAGE_NOT_FOUND_VALUE -> fetchLater(0);
+                case Code.PRECONDITION_FAILED_VALUE -> restartInNewTopic(answer.nextOffset());
+                default -> {
+                    Status status = Status.newBuilder()
+                            .setCodeValue(answer.code())
+                            .setMessage(answer.message())
+                            .build();
+                    CallFailure why = StatusCodes.failure(status, "reading " + queue + " at offset " + nextFetch);
+                    if (why.kind() == CallFailure.Kind.REFUSED) {
+                        failed(why);
+                    } else {
+                        fetchLater(SOON_MILLIS);
+                    }
+                }
+            }
+        }
+
+        @Override
+        PolledChunk takeMessages() {
+            BufferedRun run = buffer.getFirst();
+            int count = Math.min(batchMax, run.left);
+            run.left -= count;
+            long from = position;
+            position = run.fetched.baseOffset() + run.fetched.count() - run.left;
+            if (run.left == 0) {
+                buffer.removeFirst();
+                ownBytes -= run.bytes();
+                bufferedBytes -= run.bytes();
+            }
+            int seen = restarts();
+            return () -> expand(run, count, from, seen);
+        }
+
+        private List<ReceivedMessage> expand(BufferedRun run, int count, long from, int seenRestarts) {
+            if (!run.fetched.payload().hasRemaining()) {
+                return List.of(); // The messages were redriven to another consumer group.
+            }
+            try {
+                FetchedRunDecoder messages = run.messages;
+                if (messages == null) {
+                    messages = FetchedRunDecoder.of(run.fetched, queue);
+                    run.messages = messages;
+                }
+                broken = 0;
+                return messages.next(count);
+            } catch (FetchedRunDecoder.CorruptRunException e) {
+                log.warn("fetched bytes differ from the stored bytes queue={} offset={}", queue, from, e);
+                fetchLink.distrustServer();
+                readAgain(from, seenRestarts, e);
+                return List.of();
+            } catch (LinkageError e) {
+                // Decompression may need a library that is not on the class path. The position has already advanced.
+                readAgain(from, seenRestarts, e);
+                return List.of();
+            }
+        }
+
+        /** Restarts at the given offset, unless the reader was restarted or stopped in the meantime. */
+        private void readAgain(long from, int seenRestarts, Throwable why) {
+            locked(() -> {
+                if (restarts() != seenRestarts) {
+                    return;
+                }
+                restart(from);
+                if (++broken >= CORRUPT_MAX) {
+                    broken = 0;
+                    stop();
+                    failed(new CallFailure(
+                            CallFailure.Kind.REFUSED,
+                            0,
+                            "reading " + queue + " at offset " + from + " failed: " + why.getMessage()));
+                }
+            });
+        }
+
+        /** A buffered run, which one or more polls consume. */
+        private static final class BufferedRun {
+            final FetchedRun fetched;
+            /** The number of messages not yet polled. */
+            int left;
+            /** The decoder, which only the polling thread accesses. */
+            @Nullable
+            FetchedRunDecoder messages;
+
+            BufferedRun(FetchedRun fetched) {
+                this.fetched = fetched;
+                this.left = fetched.count();
+            }
+
+            /** A run that was redriven to another consumer group has no payload, but takes memory too. */
+            int bytes() {
+                return Math.max(RUN_BYTES_MIN, fetched.payload().remaining());
+            }
+        }
+    }
+
+    /** Reads individual messages with the PullMessage RPC, so that the server applies the filter. */
+    private final class FilteredReader extends QueuePrefetcher {
+        private final Deque<ReceivedMessage> buffer = new ArrayDeque<>();
+        private @Nullable ServerStreamingCall<PullMessageRequest, PullMessageResponse> stream;
+
+        FilteredReader(QueueRef queue) {
+            super(queue);
+        }
+
+        @Override
+        void cancel() {
+            if (stream != null) {
+                stream.cancel();
+                stream = null;
+            }
+        }
+
+        @Override
+        void clear() {
+            buffer.forEach(message -> bufferedBytes -= message.bodySizeBytes());
+            buffer.clear();
+        }
+
+        @Override
+        boolean isEmpty() {
+            return buffer.isEmpty();
+        }
+
+        @Override
+        boolean full() {
+            return buffer.size() >= bufferMessagesMax - batchMax && !buffer.isEmpty();
+        }
+
+        @Override
+        void sendRequest(int turn) {
+            PullMessageRequest request = PullMessageRequest.newBuilder()
+                    .setGroup(RouteQueue.resource(identity.namespace(), group))
+                    .setMessageQueue(
+                            RouteQueue.toProto(identity.namespace(), queue.topic(), queue.group(), queue.queueId()))
+                    .setOffset(nextFetch)
+                    .setBatchSize(batchMax)
+                    .setFilterExpression(filter.toProto())
+                    .setLongPollingTimeout(ProtoTimes.toProto(longPolling))
+                    .build();
+            stream = ServerStreamingCall.start(
+                            link,
+                            queue.group(),
+                            PULL,
+                            request,
+                            identity,
+                            "reading " + queue,
+                            longPolling.plus(link.settings().requestTimeout()),
+                            ResponseCallback.of(
+                                    parts -> arrived(turn, () -> accept(parts)),
+                                    why -> arrived(turn, () -> broken(why))))
+                    .orElse(null);
+        }
+
+        private void accept(List<PullMessageResponse> parts) {
+            stream = null;
+            Status status = Status.getDefaultInstance();
+            long next = -1;
+            int taken = 0;
+            for (PullMessageResponse part : parts) {
+                switch (part.getContentCase()) {
+                    case STATUS -> status = part.getStatus();
+                    case MESSAGE -> {
+                        ReceivedMessage message = new DeliveredMessage(part.getMessage(), queue.group());
+                        buffer.add(message);
+                        bufferedBytes += message.bodySizeBytes();
+                        nextFetch = message.queueOffset() + 1;
+                        taken++;
+                    }
+                    case NEXT_OFFSET -> next = part.getNextOffset();
+                    case CONTENT_NOT_SET -> {}
+                }
+            }
+            Code code = status.getCode();
+            if (code == Code.PRECONDITION_FAILED && next >= 0) {
+                restartInNewTopic(next);
+                return;
+            }
+            if (code != Code.OK && code != Code.MESSAGE_NOT_FOUND) {
+                broken(StatusCodes.failure(status, "reading " + queue + " at offset " + nextFetch));
+                return;
+            }
+            // The server skips filtered and deleted messages, and returns the offset at which to continue.
+            nextFetch = Math.max(nextFetch, next);
+            if (taken > 0) {
+                offer();
+                fetch();
+            } else {
+                fetchLater(code == Code.OK ? 0 : SOON_MILLIS);
+            }
+        }
+
+        private void broken(CallFailure why) {
+            stream = null;
+            if (why.kind() == CallFailure.Kind.REFUSED || why.kind() == CallFailure.Kind.CLOSED) {
+                failed(why);
+            } else {
+                fetchLater(SOON_MILLIS);
+            }
+        }
+
+        @Override
+        PolledChunk takeMessages() {
+            List<ReceivedMessage> messages = new ArrayList<>(buffer);
+            buffer.clear();
+            messages.forEach(message -> bufferedBytes -= message.bodySizeBytes());
+            position = messages.get(messages.size() - 1).queueOffset() + 1;
+            return () -> messages;
+        }
+    }
+}

@@ -1,0 +1,133 @@
+package io.argosy.client;
+
+import static java.util.Objects.requireNonNull;
+
+import io.argosy.client.internal.admin.BrokerGroupAdmin;
+import io.argosy.client.internal.admin.BrokerGroupAdmin.ListedTopic;
+import io.argosy.client.internal.admin.BrokerGroups;
+import io.argosy.client.internal.admin.TopicChange;
+import io.argosy.proto.v1.AdminGrpc;
+import io.argosy.proto.v1.AlterTopicRequest;
+import io.argosy.proto.v1.AlterTopicResponse;
+import io.argosy.proto.v1.CreateTopicRequest;
+import io.argosy.proto.v1.CreateTopicResponse;
+import io.argosy.proto.v1.DeleteTopicRequest;
+import io.argosy.proto.v1.DescribeTopicRequest;
+import io.argosy.proto.v1.DescribeTopicResponse;
+import io.argosy.proto.v1.TopicInfo;
+import io.argosy.proto.v1.TopicType;
+import io.argosy.proto.v2.Code;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/** Implements the topic operations of {@link ArgosyAdmin}. */
+record TopicAdmin(AdminScope scope) {
+
+    boolean create(CreateTopicRequest request) {
+        String name = request.getName();
+        AdminScope.Cluster cluster = scope.cluster();
+        if (!places(cluster.up(), name).isEmpty()) {
+            return false;
+        }
+        if (request.getType() == TopicType.TOPIC_TYPE_FIFO) {
+            cluster.requireAll("may already have topic " + name
+                    + ", which would lose its order if it existed in two broker groups");
+        }
+        String chosen = BrokerGroups.hostsFor(name, BrokerGroups.up(cluster.groups()))
+                .get(0)
+                .name();
+        CreateTopicResponse answer =
+                scope.ask(chosen, AdminGrpc.getCreateTopicMethod(), request, "creating topic " + name);
+        awaitRoute(name, Map.of(chosen, answer.getTopic().getQueueCount()));
+        return AdminScope.isDone(answer);
+    }
+
+    void alter(AlterTopicRequest change) {
+        String name = change.getName();
+        AdminScope.Cluster cluster = scope.cluster();
+        if (!TopicChange.isCopied(change)) {
+            cluster.requireAll("would not get the queues or the type of topic " + name);
+        }
+        SortedMap<String, TopicInfo> places = new TreeMap<>();
+        places(cluster.up(), name).forEach((where, topic) -> places.put(where, topic.getTopic()));
+        if (places.isEmpty()) {
+            cluster.requireAll("no other broker group has topic " + name);
+            throw AdminScope.noTopic(name);
+        }
+        TopicChange whole = new TopicChange(change, places);
+        whole.problem().ifPresent(problem -> {
+            throw new ArgosyException.Refused(problem, Code.BAD_REQUEST_VALUE);
+        });
+        Map<String, AlterTopicRequest> requests =
+                whole.requests(scope.calls().now().toEpochMilli());
+        Map<String, AlterTopicResponse> done = scope.askEach(
+                requests.keySet(),
+                AdminGrpc.getAlterTopicMethod(),
+                where -> requireNonNull(requests.get(where)),
+                "altering topic " + name);
+        if (done.isEmpty()) {
+            throw AdminScope.noTopic(name);
+        }
+        if (done.values().stream().allMatch(answer -> answer.getTopic().getChangedMillis() == 0)) {
+            cluster.requireAll("the broker groups that have the change are too old to forward it");
+        }
+        Map<String, Integer> queues = new TreeMap<>();
+        if (change.getQueueCount() != 0) {
+            requests.forEach((where, request) -> queues.put(where, request.getQueueCount()));
+        }
+        awaitRoute(name, queues);
+    }
+
+    /** Waits until the name servers return routes with the new number of queues. */
+    private void awaitRoute(String name, Map<String, Integer> queues) {
+        ArgosyClient.await(scope.calls()
+                .routed(
+                        name,
+                        route -> queues.entrySet().stream()
+                                .allMatch(place -> place.getValue()
+                                        == route.queues().stream()
+                                                .filter(queue -> queue.group().equals(place.getKey()))
+                                                .count())));
+    }
+
+    boolean delete(String name) {
+        DeleteTopicRequest request =
+                DeleteTopicRequest.newBuilder().setName(name).build();
+        // Every broker group must respond before anything is deleted.
+        Map<String, DescribeTopicResponse> places = places(scope.brokerGroups(), name);
+        scope.askEach(places.keySet(), AdminGrpc.getDeleteTopicMethod(), any -> request, "deleting topic " + name);
+        return !places.isEmpty();
+    }
+
+    Optional<TopicDescription> describe(String name) {
+        return places(scope.brokerGroups(), name).entrySet().stream()
+                .map(place -> TopicDescription.of(
+                        place.getKey(), place.getValue().getTopic(), BrokerGroupAdmin.messages(place.getValue())))
+                .reduce(TopicDescription::plus);
+    }
+
+    /** Returns the description from each of these broker groups that hosts the topic. */
+    Map<String, DescribeTopicResponse> places(List<String> brokerGroups, String name) {
+        DescribeTopicRequest request =
+                DescribeTopicRequest.newBuilder().setName(name).build();
+        return scope.askEach(
+                brokerGroups, AdminGrpc.getDescribeTopicMethod(), any -> request, "describing topic " + name);
+    }
+
+    List<TopicDescription> list() {
+        Map<String, TopicDescription> all = new TreeMap<>();
+        for (String brokerGroup : scope.brokerGroups()) {
+            for (ListedTopic topic : scope.at(brokerGroup, "listing topics").topics("", true)) {
+                long messages = topic.figures().orElseThrow().getMessages();
+                all.merge(
+                        topic.name(),
+                        TopicDescription.of(brokerGroup, topic.settings(), messages),
+                        TopicDescription::plus);
+            }
+        }
+        return List.copyOf(all.values());
+    }
+}

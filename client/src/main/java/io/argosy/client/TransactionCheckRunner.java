@@ -1,0 +1,80 @@
+package io.argosy.client;
+
+import io.argosy.proto.v2.EndTransactionRequest;
+import io.argosy.proto.v2.RecoverOrphanedTransactionCommand;
+import io.argosy.proto.v2.TransactionSource;
+import io.argosy.wire.grpc.DaemonThreads;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadPoolExecutor;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Runs the application's {@link TransactionChecker} for each status check, and sends its decision to the cluster. */
+@SuppressWarnings("FutureReturnValueIgnored") // whenComplete handles both outcomes.
+final class TransactionCheckRunner implements AutoCloseable {
+
+    private static final Logger log = LoggerFactory.getLogger(TransactionCheckRunner.class);
+
+    private static final int THREADS = 4;
+
+    /** The maximum number of queued checks. Further checks are dropped, and the cluster repeats them later. */
+    private static final int WAITING_MAX = 10_000;
+
+    private final TransactionChecker checker;
+    private final ProducerCalls calls;
+    private final ThreadPoolExecutor threads;
+
+    TransactionCheckRunner(TransactionChecker checker, ProducerCalls calls) {
+        this.checker = checker;
+        this.calls = calls;
+        this.threads =
+                DaemonThreads.pool("argosy-transaction-checker", THREADS, 30, new LinkedBlockingQueue<>(WAITING_MAX));
+    }
+
+    /** Queues a status check. Called on a network thread. */
+    void onCheck(String brokerGroup, RecoverOrphanedTransactionCommand question) {
+        try {
+            threads.execute(() -> runCheck(brokerGroup, question));
+        } catch (RejectedExecutionException e) {
+            log.debug("a transaction status check is left to other producers id={}", question.getTransactionId());
+        }
+    }
+
+    private void runCheck(String brokerGroup, RecoverOrphanedTransactionCommand question) {
+        ReceivedMessage message = new DeliveredMessage(question.getMessage(), brokerGroup);
+        TransactionDecision decision = decide(message);
+        if (decision == TransactionDecision.UNKNOWN) {
+            return; // The cluster repeats the check later.
+        }
+        EndTransactionRequest.Builder transaction = EndTransactionRequest.newBuilder()
+                .setTopic(question.getMessage().getTopic())
+                .setMessageId(message.messageId())
+                .setTransactionId(question.getTransactionId())
+                .setSource(TransactionSource.SOURCE_SERVER_CHECK);
+        calls.end(brokerGroup, transaction, decision).whenComplete((done, failure) -> {
+            if (failure != null) {
+                log.warn("could not end a transaction message={} reason={}", message, failure.getMessage());
+            }
+        });
+    }
+
+    private TransactionDecision decide(ReceivedMessage message) {
+        try {
+            return checker.check(message);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return TransactionDecision.UNKNOWN;
+        } catch (Exception | Error e) {
+            log.warn("the transaction checker failed message={}", message, e);
+            return TransactionDecision.UNKNOWN;
+        }
+    }
+
+    /** Drops the queued checks, which other producers will answer. */
+    @Override
+    public void close() {
+        threads.getQueue().clear();
+        threads.shutdown();
+    }
+}

@@ -1,0 +1,320 @@
+package io.argosy.client;
+
+import io.argosy.client.internal.CallFailure;
+import io.argosy.client.internal.CallbackScope;
+import io.argosy.client.internal.ClientIdentity;
+import io.argosy.client.internal.ClusterLink;
+import io.argosy.client.internal.RequestTarget;
+import io.argosy.client.internal.StatusCodes;
+import io.argosy.client.internal.send.PendingMessageTicket;
+import io.argosy.proto.v1.CallsGrpc;
+import io.argosy.proto.v1.EndTransactionsRequest;
+import io.argosy.proto.v1.EndTransactionsResponse;
+import io.argosy.proto.v1.TicketRun;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.EndTransactionRequest;
+import io.argosy.proto.v2.EndTransactionResponse;
+import io.argosy.proto.v2.MessagingServiceGrpc;
+import io.argosy.proto.v2.Status;
+import io.argosy.wire.protocol.Statuses;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/**
+ * Sends commit and rollback decisions to the cluster. A single decision is sent immediately. Decisions are batched
+ * while the maximum number of requests to their broker group is in flight, and when they come from the callbacks of one
+ * sent batch. Thread-safe.
+ */
+final class TransactionDecisionSender {
+
+    private static final int REQUESTS_MAX = 4;
+    private static final int ENDS_MAX = 1024;
+
+    /**
+     * The brokers' limit per request. If all decisions of a batch arrive in one request, the batch is released whole.
+     */
+    private static final int TICKETS_MAX = 10_000;
+
+    private static final long SINGLY_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+    /**
+     * A commit or rollback that waits to be sent. Earlier requests have earlier deadlines, so no decision stays queued
+     * beyond its own deadline.
+     */
+    private record PendingDecision<T>(T decision, String topic, long deadlineNanos, CompletableFuture<Void> result) {
+
+        private String description() {
+            return "ending a transaction of topic " + topic;
+        }
+    }
+
+    private record Decision(PendingMessageTicket ticket, boolean commit) {}
+
+    private final ClusterLink link;
+    private final ClientIdentity identity;
+    private final Duration timeout;
+    private final Map<String, IdDecisionQueue> byIds = new ConcurrentHashMap<>();
+    private final Map<String, TicketDecisionQueue> byTickets = new ConcurrentHashMap<>();
+
+    /**
+     * Creates the sender for one producer.
+     *
+     * @param timeout how long each request is retried
+     */
+    TransactionDecisionSender(ClusterLink link, ClientIdentity identity, Duration timeout) {
+        this.link = link;
+        this.identity = identity;
+        this.timeout = timeout;
+    }
+
+    CompletableFuture<Void> end(String brokerGroup, EndTransactionRequest request) {
+        return byIds.computeIfAbsent(brokerGroup, IdDecisionQueue::new)
+                .add(request, request.getTopic().getName());
+    }
+
+    /** Ends the transaction of a message that was sent in a compact batch. */
+    CompletableFuture<Void> end(QueueRef queue, PendingMessageTicket ticket, boolean commit) {
+        return byTickets
+                .computeIfAbsent(queue.group(), TicketDecisionQueue::new)
+                .add(new Decision(ticket, commit), queue.topic());
+    }
+
+    /** The queue of decisions of one format for one broker group. Guarded by its own monitor. */
+    private abstract class DecisionQueue<T> {
+        final String brokerGroup;
+        private final Deque<PendingDecision<T>> waiting = new ArrayDeque<>();
+        private int requests;
+
+        DecisionQueue(String brokerGroup) {
+            this.brokerGroup = brokerGroup;
+        }
+
+        /** Returns the maximum number of decisions in a request that is sent now. Called with the monitor held. */
+        abstract int endsMax(long nowNanos);
+
+        /** Sends the decisions. Calls {@link #sendNext} before completing them, so that user code delays no request. */
+        abstract void send(List<PendingDecision<T>> ends);
+
+        final CompletableFuture<Void> add(T asked, String topic) {
+            PendingDecision<T> end =
+                    new PendingDecision<>(asked, topic, link.nanoTime() + timeout.toNanos(), new CompletableFuture<>());
+            synchronized (this) {
+                waiting.add(end);
+                if (requests == REQUESTS_MAX) {
+                    return end.result;
+                }
+                requests++;
+            }
+            CallbackScope.defer(this::sendNext);
+            return end.result;
+        }
+
+        final void sendNext() {
+            List<PendingDecision<T>> ends = new ArrayList<>();
+            List<PendingDecision<T>> late = new ArrayList<>(0);
+            long now = link.nanoTime();
+            synchronized (this) {
+                int endsMax = endsMax(now);
+                while (!waiting.isEmpty() && ends.size() < endsMax) {
+                    PendingDecision<T> next = waiting.remove();
+                    (next.deadlineNanos - now > 0 ? ends : late).add(next);
+                }
+                if (ends.isEmpty()) {
+                    requests--;
+                }
+            }
+            late.forEach(end -> end.result.completeExceptionally(new CallFailure(
+                    CallFailure.Kind.BUSY,
+                    0,
+                    end.description() + " was queued for too long: the cluster cannot be reached")));
+            if (!ends.isEmpty()) {
+                send(ends);
+            }
+        }
+
+        final CompletableFuture<EndTransactionsResponse> call(
+                EndTransactionsRequest request, List<PendingDecision<T>> ends) {
+            return link.request(
+                    new RequestTarget.Group(brokerGroup),
+                    CallsGrpc.getEndTransactionsMethod(),
+                    request,
+                    identity,
+                    ends.size() == 1 ? ends.get(0).description() : "ending " + ends.size() + " transactions",
+                    left(ends.get(0)),
+                    EndTransactionsResponse::getStatus);
+        }
+
+        final Duration left(PendingDecision<T> end) {
+            return Duration.ofNanos(Math.max(1, end.deadlineNanos - link.nanoTime()));
+        }
+    }
+
+    /** Sends decisions as ranges of tickets. The response lists only the failures. */
+    private final class TicketDecisionQueue extends DecisionQueue<Decision> {
+
+        TicketDecisionQueue(String brokerGroup) {
+            super(brokerGroup);
+        }
+
+        @Override
+        int endsMax(long nowNanos) {
+            return TICKETS_MAX;
+        }
+
+        @Override
+        void send(List<PendingDecision<Decision>> ends) {
+            send(ends, this::sendNext);
+        }
+
+        private void send(List<PendingDecision<Decision>> ends, Runnable next) {
+            var unused = call(request(ends), ends).whenComplete((answer, failure) -> {
+                next.run();
+                if (failure != null) {
+                    ends.forEach(end -> end.result.completeExceptionally(failure));
+                    return;
+                }
+                List<Status> results = new ArrayList<>(Collections.nCopies(ends.size(), Statuses.OK));
+                answer.getFailuresList().forEach(failed -> results.set(failed.getNumber(), failed.getStatus()));
+                completeAll(ends, results, again -> send(again, () -> {}));
+            });
+        }
+
+        private EndTransactionsRequest request(List<PendingDecision<Decision>> ends) {
+            EndTransactionsRequest.Builder request =
+                    EndTransactionsRequest.newBuilder().setBrokerGroup(brokerGroup);
+            int begin = 0;
+            for (int i = 1; i <= ends.size(); i++) {
+                Decision first = ends.get(begin).decision;
+                if (i == ends.size() || !follows(ends.get(i).decision, ends.get(i - 1).decision)) {
+                    request.addRuns(TicketRun.newBuilder()
+                            .setTopicId(first.ticket.topicId())
+                            .setFirstTicket(first.ticket.number())
+                            .setCount(i - begin)
+                            .setCommit(first.commit));
+                    begin = i;
+                }
+            }
+            return request.build();
+        }
+
+        private static boolean follows(Decision next, Decision before) {
+            return next.ticket.number() == before.ticket.number() + 1
+                    && next.ticket.topicId() == before.ticket.topicId()
+                    && next.commit == before.commit;
+        }
+    }
+
+    /** Sends decisions with their transaction IDs, as the RocketMQ gRPC clients do. */
+    private final class IdDecisionQueue extends DecisionQueue<EndTransactionRequest> {
+
+        /** The time until which decisions are sent individually, because the brokers do not support the batch RPC. */
+        private long singlyUntilNanos;
+
+        private boolean singly;
+
+        IdDecisionQueue(String brokerGroup) {
+            super(brokerGroup);
+        }
+
+        @Override
+        int endsMax(long nowNanos) {
+            singly &= singlyUntilNanos - nowNanos > 0;
+            return singly ? 1 : ENDS_MAX;
+        }
+
+        @Override
+        void send(List<PendingDecision<EndTransactionRequest>> ends) {
+            if (ends.size() == 1) {
+                sendAlone(ends.get(0), this::sendNext);
+            } else {
+                sendTogether(ends, this::sendNext);
+            }
+        }
+
+        private void sendAlone(PendingDecision<EndTransactionRequest> end, Runnable next) {
+            var unused = link.request(
+                            new RequestTarget.Group(brokerGroup),
+                            MessagingServiceGrpc.getEndTransactionMethod(),
+                            end.decision,
+                            identity,
+                            end.description(),
+                            left(end),
+                            EndTransactionResponse::getStatus)
+                    .whenComplete((answer, failure) -> {
+                        next.run();
+                        if (failure == null) {
+                            end.result.complete(null);
+                        } else {
+                            end.result.completeExceptionally(failure);
+                        }
+                    });
+        }
+
+        private void sendTogether(List<PendingDecision<EndTransactionRequest>> ends, Runnable next) {
+            EndTransactionsRequest.Builder request = EndTransactionsRequest.newBuilder();
+            ends.forEach(end -> request.addEnds(end.decision));
+            var unused = call(request.build(), ends).whenComplete((answer, failure) -> {
+                boolean unknown = failure != null && isUnknownCall(failure);
+                if (unknown) {
+                    synchronized (this) {
+                        singly = true;
+                        singlyUntilNanos = link.nanoTime() + SINGLY_NANOS;
+                    }
+                }
+                next.run();
+                if (unknown) {
+                    ends.forEach(end -> sendAlone(end, () -> {}));
+                } else if (failure != null) {
+                    ends.forEach(end -> end.result.completeExceptionally(failure));
+                } else {
+                    completeAll(ends, answer.getResultsList(), again -> sendTogether(again, () -> {}));
+                }
+            });
+        }
+    }
+
+    /** Returns whether the failure means that an older broker does not support the batch RPC. */
+    private static boolean isUnknownCall(Throwable failure) {
+        return CallFailure.unwrap(failure) instanceof CallFailure call
+                && call.kind() == CallFailure.Kind.REFUSED
+                && call.code() == 0;
+    }
+
+    /**
+     * Completes each decision with its result. Decisions that the leader cannot process now are retried outside the
+     * queue, so that they delay no others. A request that has only such decisions is rejected as a whole and retried
+     * with backoff, like any other request.
+     */
+    private static <T> void completeAll(
+            List<PendingDecision<T>> ends, List<Status> results, Consumer<List<PendingDecision<T>>> askAgain) {
+        List<PendingDecision<T>> again = new ArrayList<>(0);
+        for (int i = 0; i < ends.size(); i++) {
+            PendingDecision<T> end = ends.get(i);
+            if (i < results.size() && StatusCodes.isSuccess(results.get(i).getCode())) {
+                end.result.complete(null);
+            } else if (i < results.size()
+                    && results.get(i).getCode() == Code.TOO_MANY_REQUESTS
+                    && again.size() + 1 < ends.size()) { // Each retry is smaller, so this terminates.
+                again.add(end);
+            } else {
+                end.result.completeExceptionally(
+                        i < results.size()
+                                ? StatusCodes.failure(results.get(i), end.description())
+                                : new CallFailure(
+                                        CallFailure.Kind.UNKNOWN_OUTCOME, 0, end.description() + " got no response"));
+            }
+        }
+        if (!again.isEmpty()) {
+            askAgain.accept(again);
+        }
+    }
+}

@@ -1,0 +1,173 @@
+package io.argosy.client.internal;
+
+import com.google.protobuf.ByteString;
+import io.argosy.proto.v1.GroupView;
+import io.argosy.proto.v1.ReplicaView;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The client's view of one broker group's replicas and leader. Any replica accepts any request and forwards it, so
+ * knowing the leader only saves a hop. Fields that must be consistent are guarded by this object's monitor.
+ */
+final class BrokerGroupReplicas {
+
+    /**
+     * The number of unanswered leader lookups, at 500 ms each, after which the group counts as down. After a power
+     * failure, connections appear open for much longer. With a lower limit, a group that has just started on a busy
+     * machine would count as down, and its messages would be duplicated in another group.
+     */
+    private static final int UNANSWERED_MAX = 10;
+
+    /**
+     * An upper bound on the duration of an election. It is needed because replicas without power refuse no connection.
+     */
+    private static final long ELECTION_NANOS_MAX = TimeUnit.SECONDS.toNanos(10);
+
+    private final String name;
+    private final AtomicInteger unanswered = new AtomicInteger();
+    private final AtomicInteger rotor = new AtomicInteger();
+    private volatile List<HostPort> replicas = List.of();
+    private volatile @Nullable HostPort leader;
+
+    /** How long the group's own replicas have reported no leader, or a negative value while they report one. */
+    private volatile long leaderlessNanos = -1;
+
+    private long leaderlessSinceNanos;
+    private ByteString groupUuid = ByteString.EMPTY;
+    private long term;
+    private volatile int batchVersion;
+
+    BrokerGroupReplicas(String name) {
+        this.name = name;
+    }
+
+    String name() {
+        return name;
+    }
+
+    List<HostPort> replicas() {
+        return replicas;
+    }
+
+    /** Returns the highest compact batch version that a replica has reported, or 0 before the first report. */
+    int batchVersion() {
+        return batchVersion;
+    }
+
+    Optional<HostPort> leader() {
+        return Optional.ofNullable(leader);
+    }
+
+    /**
+     * Records the result of a leader lookup on one of the replicas.
+     *
+     * @param silent whether the replica neither responded nor refused the connection
+     */
+    void recordLookup(boolean silent) {
+        unanswered.updateAndGet(before -> silent ? Math.min(before + 1, UNANSWERED_MAX) : 0);
+    }
+
+    /** Records whether a replica of this group reported a leader. */
+    synchronized void recordLeadership(boolean hasLeader, long nowNanos) {
+        if (leaderlessNanos < 0) {
+            leaderlessSinceNanos = nowNanos;
+        }
+        leaderlessNanos = hasLeader ? -1 : Math.max(0, nowNanos - leaderlessSinceNanos);
+    }
+
+    /**
+     * Returns whether the group has no leader and is unlikely to elect one soon.
+     *
+     * @param down the number of replicas that refuse connections
+     */
+    boolean lacksMajority(long down) {
+        return leaderlessNanos >= (2 * down >= replicas.size() ? 0 : ELECTION_NANOS_MAX);
+    }
+
+    /** Returns the group's UUID, which is empty until a server has reported it. */
+    synchronized ByteString uuid() {
+        return groupUuid;
+    }
+
+    /** Returns whether no replica has responded for several seconds. */
+    boolean isUnresponsive() {
+        return unanswered.get() == UNANSWERED_MAX;
+    }
+
+    void learnReplicas(List<HostPort> addresses) {
+        replicas = List.copyOf(addresses);
+    }
+
+    /**
+     * Applies a server's view of the leadership. A lower term of the same group is ignored, because it comes from a
+     * partitioned or removed replica.
+     *
+     * @return false if the view was stale
+     */
+    synchronized boolean learn(GroupView view, ConnectionPool connections) {
+        boolean sameGroup = view.getGroupUuid().equals(groupUuid);
+        if (sameGroup && view.getTerm() < term) {
+            return false;
+        }
+        batchVersion = Math.max(sameGroup ? batchVersion : 0, view.getBatchVersion());
+        groupUuid = view.getGroupUuid();
+        term = view.getTerm();
+        leader = null;
+        for (ReplicaView replica : view.getReplicasList()) {
+            if (replica.getReplicaId() == view.getLeaderId()
+                    && !replica.getClientAddress().isEmpty()) {
+                HostPort address = HostPort.parse(replica.getClientAddress());
+                // Shortly after a crash, the other replicas still name the leader whose connection this client lost.
+                leader = connections.isBroken(address) ? null : address;
+            }
+        }
+        return true;
+    }
+
+    /** Stops treating a failed or unresponsive server as the leader, until a server reports it as the leader again. */
+    synchronized void distrust(HostPort server) {
+        if (server.equals(leader)) {
+            leader = null;
+        }
+    }
+
+    /** Picks an untried server, preferring the leader, then connected servers, then those not known to be broken. */
+    Optional<HostPort> pick(Set<HostPort> tried, ConnectionPool connections) {
+        HostPort known = leader;
+        if (known != null && !tried.contains(known) && !connections.isBroken(known)) {
+            return Optional.of(known);
+        }
+        return pick(replicas, rotor, tried, connections);
+    }
+
+    /** Like {@link #pick}, but does not prefer the leader. */
+    Optional<HostPort> anyBut(Set<HostPort> others, ConnectionPool connections) {
+        return pick(replicas, rotor, others, connections);
+    }
+
+    static Optional<HostPort> pick(
+            List<HostPort> servers, AtomicInteger rotor, Set<HostPort> tried, ConnectionPool connections) {
+        if (servers.isEmpty()) {
+            return Optional.empty();
+        }
+        int start = Math.floorMod(rotor.getAndIncrement(), servers.size());
+        HostPort best = null;
+        int bestRank = Integer.MAX_VALUE;
+        for (int i = 0; i < servers.size(); i++) {
+            HostPort server = servers.get((start + i) % servers.size());
+            if (!tried.contains(server)) {
+                int rank = connections.isReady(server) ? 0 : connections.isBroken(server) ? 2 : 1;
+                if (rank < bestRank) {
+                    best = server;
+                    bestRank = rank;
+                }
+            }
+        }
+        return Optional.ofNullable(best);
+    }
+}

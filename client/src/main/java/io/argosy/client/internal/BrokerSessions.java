@@ -1,0 +1,314 @@
+package io.argosy.client.internal;
+
+import io.argosy.proto.v2.Address;
+import io.argosy.proto.v2.AddressScheme;
+import io.argosy.proto.v2.ClientType;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.Endpoints;
+import io.argosy.proto.v2.HeartbeatRequest;
+import io.argosy.proto.v2.HeartbeatResponse;
+import io.argosy.proto.v2.Language;
+import io.argosy.proto.v2.MessagingServiceGrpc;
+import io.argosy.proto.v2.NotifyClientTerminationRequest;
+import io.argosy.proto.v2.NotifyClientTerminationResponse;
+import io.argosy.proto.v2.RecoverOrphanedTransactionCommand;
+import io.argosy.proto.v2.Settings;
+import io.argosy.proto.v2.Status;
+import io.argosy.proto.v2.TelemetryCommand;
+import io.argosy.proto.v2.ThreadStackTrace;
+import io.argosy.proto.v2.UA;
+import io.argosy.proto.v2.VerifyMessageCommand;
+import io.argosy.proto.v2.VerifyMessageResult;
+import io.argosy.wire.protocol.ProtoTimes;
+import io.grpc.CallOptions;
+import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadInfo;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Maintains the sessions of one producer or consumer with its broker groups. It sends the client's settings on a
+ * telemetry stream that is reopened after failures, a heartbeat every 10 s, and a termination notice. No operation
+ * waits for a session: the client uses defaults until the server's settings arrive. Thread-safe.
+ */
+@SuppressWarnings("FutureReturnValueIgnored") // whenComplete handles both outcomes.
+public final class BrokerSessions implements AutoCloseable {
+
+    private static final Logger log = LoggerFactory.getLogger(BrokerSessions.class);
+
+    private static final Duration HEARTBEAT = Duration.ofSeconds(10);
+    private static final Duration SETTINGS_REPEAT = Duration.ofMinutes(5);
+    private static final long REOPEN_MILLIS = 1_000;
+    private static final Pattern IPV4 = Pattern.compile("\\d{1,3}(\\.\\d{1,3}){3}");
+
+    /** The producer or consumer that owns the sessions. */
+    public interface Owner {
+
+        ClientType type();
+
+        /** Returns the consumer group, or empty for a producer. */
+        default Optional<String> group() {
+            return Optional.empty();
+        }
+
+        /** Returns the owner's settings, without the fields that all clients have in common. */
+        Settings.Builder settings();
+
+        /** Applies the settings that the server sent. Called on a network thread. */
+        void configured(Settings settings);
+
+        /** Passes a test message to the listener, and returns the result. */
+        default CompletableFuture<Status> verify(VerifyMessageCommand command) {
+            return CompletableFuture.completedFuture(
+                    Status.newBuilder().setCode(Code.NOT_IMPLEMENTED).build());
+        }
+
+        /** Handles a transaction status check from a broker group. Called on a network thread. */
+        default void recover(String brokerGroup, RecoverOrphanedTransactionCommand command) {}
+    }
+
+    private final ClusterLink link;
+    private final ClientIdentity identity;
+    private final Owner owner;
+    private final Map<String, GroupSession> streams = new ConcurrentHashMap<>();
+    private final Runnable stopHeartbeats;
+    private final Runnable stopRepeats;
+    private volatile boolean closed;
+
+    public BrokerSessions(ClusterLink link, ClientIdentity identity, Owner owner) {
+        this.link = link;
+        this.identity = identity;
+        this.owner = owner;
+        this.stopHeartbeats = link.every(HEARTBEAT, this::heartbeat);
+        this.stopRepeats = link.every(SETTINGS_REPEAT, this::repeatSettings);
+    }
+
+    /** Opens a session with the broker group, unless one exists. */
+    public void ensure(String brokerGroup) {
+        if (!closed && !streams.containsKey(brokerGroup)) {
+            GroupSession stream = new GroupSession(brokerGroup);
+            if (streams.putIfAbsent(brokerGroup, stream) == null) {
+                stream.open();
+            }
+        }
+    }
+
+    /** Resends the settings to all broker groups, for example because the list of topics changed. */
+    public void repeatSettings() {
+        streams.values().forEach(GroupSession::sendSettings);
+    }
+
+    private void heartbeat() {
+        HeartbeatRequest.Builder request = HeartbeatRequest.newBuilder().setClientType(owner.type());
+        owner.group().ifPresent(name -> request.setGroup(RouteQueue.resource(identity.namespace(), name)));
+        streams.values().forEach(GroupSession::open);
+        for (String brokerGroup : streams.keySet()) {
+            link.request(
+                            new RequestTarget.Group(brokerGroup),
+                            MessagingServiceGrpc.getHeartbeatMethod(),
+                            request.build(),
+                            identity,
+                            "heartbeat",
+                            link.settings().requestTimeout(),
+                            HeartbeatResponse::getStatus)
+                    .whenComplete((done, failure) -> {
+                        if (failure != null) {
+                            log.debug("heartbeat failed group={} reason={}", brokerGroup, failure.getMessage());
+                        }
+                    });
+        }
+    }
+
+    /** Notifies the brokers of the termination, so that a consumer's messages in flight are redelivered promptly. */
+    @Override
+    public void close() {
+        if (closed) {
+            return;
+        }
+        closed = true;
+        stopHeartbeats.run();
+        stopRepeats.run();
+        NotifyClientTerminationRequest.Builder request = NotifyClientTerminationRequest.newBuilder();
+        owner.group().ifPresent(name -> request.setGroup(RouteQueue.resource(identity.namespace(), name)));
+
+        CompletableFuture<?>[] farewells = streams.keySet().stream()
+                .filter(brokerGroup -> !link.isDown(brokerGroup))
+                .map(brokerGroup -> link.request(
+                                new RequestTarget.Group(brokerGroup),
+                                MessagingServiceGrpc.getNotifyClientTerminationMethod(),
+                                request.build(),
+                                identity,
+                                "saying good-bye",
+                                Duration.ofSeconds(1),
+                                NotifyClientTerminationResponse::getStatus)
+                        .exceptionally(failure -> {
+                            log.debug(
+                                    "termination notice failed group={} reason={}", brokerGroup, failure.getMessage());
+                            return NotifyClientTerminationResponse.getDefaultInstance();
+                        }))
+                .toArray(CompletableFuture<?>[]::new);
+        CompletableFuture.allOf(farewells)
+                .orTimeout(1, TimeUnit.SECONDS)
+                .handle((ignored, failure) -> true)
+                .join();
+        streams.values().forEach(GroupSession::end);
+    }
+
+    /** Converts the access points to the protocol's endpoints. */
+    static Endpoints accessPoint(ClientSettings settings) {
+        boolean literal = settings.accessPoints().stream()
+                .allMatch(point -> IPV4.matcher(point.host()).matches());
+        Endpoints.Builder endpoints =
+                Endpoints.newBuilder().setScheme(literal ? AddressScheme.IPv4 : AddressScheme.DOMAIN_NAME);
+        for (HostPort point : settings.accessPoints()) {
+            endpoints.addAddresses(Address.newBuilder().setHost(point.host()).setPort(point.port()));
+        }
+        return endpoints.build();
+    }
+
+    private Settings fullSettings() {
+        return owner.settings()
+                .setClientType(owner.type())
+                .setAccessPoint(accessPoint(link.settings()))
+                .setRequestTimeout(ProtoTimes.toProto(link.settings().requestTimeout()))
+                .setUserAgent(UA.newBuilder()
+                        .setLanguage(Language.JAVA)
+                        .setVersion(ClientIdentity.VERSION)
+                        .setPlatform(System.getProperty("os.name", ""))
+                        .setHostname(HostName.LOCAL))
+                .build();
+    }
+
+    /** The session with one broker group. Its call is reopened shortly after it ends, and by each heartbeat. */
+    private final class GroupSession {
+        private final String brokerGroup;
+
+        // Guarded by this.
+        private @Nullable TelemetryCall call;
+        private boolean ended;
+
+        GroupSession(String brokerGroup) {
+            this.brokerGroup = brokerGroup;
+        }
+
+        /** Opens the telemetry call, unless it is already open. */
+        void open() {
+            synchronized (this) {
+                if (call != null || ended || link.isClosed()) {
+                    return;
+                }
+                Optional<HostPort> server = link.pick(new RequestTarget.Group(brokerGroup), Set.of());
+                if (server.isEmpty()) {
+                    link.after(REOPEN_MILLIS, this::open);
+                    return;
+                }
+                call = new TelemetryCall(server.get(), this);
+            }
+            sendSettings();
+        }
+
+        private synchronized void closed(TelemetryCall which, io.grpc.Status status) {
+            if (which.equals(call)) {
+                call = null;
+                log.debug("telemetry stream ended group={} status={}", brokerGroup, status);
+                link.after(REOPEN_MILLIS, this::open);
+            }
+        }
+
+        void sendSettings() {
+            send(TelemetryCommand.newBuilder().setSettings(fullSettings()).build());
+        }
+
+        private synchronized void send(TelemetryCommand command) {
+            if (call != null) {
+                call.call.send(command);
+            }
+        }
+
+        private void receive(TelemetryCommand command) {
+            switch (command.getCommandCase()) {
+                case SETTINGS -> owner.configured(command.getSettings());
+                case PRINT_THREAD_STACK_TRACE_COMMAND ->
+                    send(TelemetryCommand.newBuilder()
+                            .setStatus(Status.newBuilder().setCode(Code.OK))
+                            .setThreadStackTrace(ThreadStackTrace.newBuilder()
+                                    .setNonce(command.getPrintThreadStackTraceCommand()
+                                            .getNonce())
+                                    .setThreadStackTrace(stacks()))
+                            .build());
+                case VERIFY_MESSAGE_COMMAND ->
+                    owner.verify(command.getVerifyMessageCommand())
+                            .thenAccept(status -> send(TelemetryCommand.newBuilder()
+                                    .setStatus(status)
+                                    .setVerifyMessageResult(VerifyMessageResult.newBuilder()
+                                            .setNonce(command.getVerifyMessageCommand()
+                                                    .getNonce()))
+                                    .build()));
+                case RECOVER_ORPHANED_TRANSACTION_COMMAND ->
+                    owner.recover(brokerGroup, command.getRecoverOrphanedTransactionCommand());
+                default -> {
+                    if (command.hasStatus() && command.getStatus().getCode() != Code.OK) {
+                        log.warn(
+                                "server rejected the session group={} code={} message={}",
+                                brokerGroup,
+                                command.getStatus().getCode(),
+                                command.getStatus().getMessage());
+                    }
+                }
+            }
+        }
+
+        synchronized void end() {
+            ended = true;
+            if (call != null) {
+                call.call.halfClose();
+                call.call.end(io.grpc.Status.CANCELLED.withDescription("client closed"));
+                call = null;
+            }
+        }
+    }
+
+    /** The telemetry call to one server. */
+    private final class TelemetryCall implements GrpcCall.Listener<TelemetryCommand> {
+        private final GroupSession stream;
+        private final GrpcCall<TelemetryCommand, TelemetryCommand> call;
+
+        TelemetryCall(HostPort server, GroupSession stream) {
+            this.stream = stream;
+            this.call = new GrpcCall<>(
+                    link,
+                    new GrpcCall.Spec<>(
+                            server, MessagingServiceGrpc.getTelemetryMethod(), CallOptions.DEFAULT, identity),
+                    this);
+            call.start(1);
+        }
+
+        @Override
+        public void onResponse(TelemetryCommand command) {
+            call.requestNext();
+            stream.receive(command);
+        }
+
+        @Override
+        public void ended(io.grpc.Status status) {
+            stream.closed(this, status);
+        }
+    }
+
+    private static String stacks() {
+        return Arrays.stream(ManagementFactory.getThreadMXBean().dumpAllThreads(false, false))
+                .map(ThreadInfo::toString)
+                .collect(Collectors.joining());
+    }
+}

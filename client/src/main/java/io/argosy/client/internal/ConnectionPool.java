@@ -1,0 +1,116 @@
+package io.argosy.client.internal;
+
+import io.grpc.ConnectivityState;
+import io.grpc.ManagedChannel;
+import java.util.ArrayList;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/**
+ * Keeps one connection per server. Reports a lost connection immediately, and reconnects at a fixed interval, because
+ * gRPC's own backoff grows to two minutes, during which requests would have to be forwarded by another replica.
+ */
+final class ConnectionPool {
+
+    private final ChannelFactory dialer;
+    private final Consumer<HostPort> onLost;
+    private final Map<HostPort, ManagedChannel> channels = new ConcurrentHashMap<>();
+    /** The servers whose connection failed and has not been ready since, even if a reconnect is in progress. */
+    private final Set<HostPort> down = ConcurrentHashMap.newKeySet();
+
+    private volatile boolean closed;
+
+    /**
+     * Creates an empty set of connections.
+     *
+     * @param onLost called on a network thread when an established connection is lost
+     */
+    ConnectionPool(ChannelFactory dialer, Consumer<HostPort> onLost) {
+        this.dialer = dialer;
+        this.onLost = onLost;
+    }
+
+    ManagedChannel channel(HostPort server) {
+        ManagedChannel channel = channels.get(server);
+        return channel != null ? channel : channels.computeIfAbsent(server, this::open);
+    }
+
+    /** Starts connecting in advance, so that the replica is ready when it is needed. */
+    void warm(HostPort server) {
+        channel(server).getState(true);
+    }
+
+    boolean isReady(HostPort server) {
+        ManagedChannel channel = channels.get(server);
+        return channel != null && channel.getState(false) == ConnectivityState.READY;
+    }
+
+    /** Returns whether the connection failed recently and has not been reestablished. */
+    boolean isBroken(HostPort server) {
+        ManagedChannel channel = channels.get(server);
+        return channel != null && channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE;
+    }
+
+    boolean isDown(HostPort server) {
+        return down.contains(server);
+    }
+
+    /** Closes the connection and stops reconnecting, until a call needs this server again. */
+    void forget(HostPort server) {
+        Optional.ofNullable(channels.remove(server)).ifPresent(ManagedChannel::shutdownNow);
+        down.remove(server);
+    }
+
+    /** Resets the reconnect backoff of failed connections. Called every second. */
+    void retryBroken() {
+        for (ManagedChannel channel : channels.values()) {
+            ConnectivityState state = channel.getState(true);
+            if (state == ConnectivityState.TRANSIENT_FAILURE) {
+                channel.resetConnectBackoff();
+            }
+        }
+    }
+
+    void close() {
+        closed = true;
+        var open = new ArrayList<>(channels.values());
+        open.forEach(ManagedChannel::shutdownNow);
+        for (ManagedChannel channel : open) {
+            try {
+                channel.awaitTermination(1, TimeUnit.SECONDS);
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                return;
+            }
+        }
+    }
+
+    private ManagedChannel open(HostPort server) {
+        ManagedChannel channel = dialer.dial(server);
+        watch(server, channel, ConnectivityState.IDLE);
+        if (closed) {
+            channel.shutdownNow();
+        }
+        return channel;
+    }
+
+    private void watch(HostPort server, ManagedChannel channel, ConnectivityState last) {
+        ConnectivityState now = channel.getState(false);
+        if (now == ConnectivityState.SHUTDOWN) {
+            return;
+        }
+        if (now == ConnectivityState.TRANSIENT_FAILURE) {
+            down.add(server);
+        } else if (now == ConnectivityState.READY) {
+            down.remove(server);
+        }
+        if (last == ConnectivityState.READY && now != ConnectivityState.READY) {
+            onLost.accept(server);
+        }
+        channel.notifyWhenStateChanged(now, () -> watch(server, channel, now));
+    }
+}

@@ -1,0 +1,223 @@
+package io.argosy.client.internal;
+
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.grpc.SynchronizationContext;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A thread-safe wrapper of one unary or streaming gRPC call to one server, and the only class that uses gRPC's
+ * {@code ClientCall}. A {@code ClientCall} is not thread-safe, throws after cancellation, and may report its end before
+ * the method that caused it returns. This wrapper may be called from any thread at any time, and guarantees:
+ * <ul>
+ *   <li>{@code ended} is called exactly once, whichever side ends the call, and no callback follows it.
+ *   <li>No callback runs inside a method of any call, so the caller may hold a lock and be in the middle of an update.
+ *   <li>No method throws. After the end, methods have no effect; the listener reclaims outstanding work in
+ *       {@code ended}.
+ * </ul>
+ */
+final class GrpcCall<Q, R> {
+
+    private static final Logger log = LoggerFactory.getLogger(GrpcCall.class);
+
+    /** Whether the current thread is inside a gRPC method on behalf of any call. */
+    private static final ThreadLocal<Boolean> INSIDE = ThreadLocal.withInitial(() -> false);
+
+    /**
+     * Receives a call's events one at a time, on a network thread or the timer thread. It must not block. If it throws,
+     * the call ends.
+     */
+    interface Listener<R> {
+
+        void onResponse(R answer);
+
+        /**
+         * Called exactly once, when the call has ended.
+         *
+         * @param status the status from gRPC or from {@link GrpcCall#end}; OK if the server completed the call normally
+         */
+        void ended(Status status);
+    }
+
+    /** The server, method, options and client identity of a call. */
+    record Spec<Q, R>(HostPort server, MethodDescriptor<Q, R> method, CallOptions options, ClientIdentity identity) {}
+
+    /**
+     * The state of the underlying gRPC call. {@link #start} moves NEW to OPEN, {@link #halfClose} moves OPEN to FINISHED,
+     * and {@link #end} moves any state to LEFT.
+     */
+    private enum State {
+        /** Not started yet. */
+        NEW,
+        /** Started; all operations are allowed. */
+        OPEN,
+        /** Half-closed; no more requests can be sent. */
+        FINISHED,
+        /** Canceled; no operation is allowed. */
+        LEFT
+    }
+
+    private final ClusterLink link;
+    private final Spec<Q, R> spec;
+    private final Listener<R> listener;
+
+    /** Serializes the operations on the gRPC call, and guards the next two fields. */
+    private final SynchronizationContext steps = new SynchronizationContext((thread, failure) -> grpcThrew(failure));
+
+    private State state = State.NEW;
+    private @Nullable ClientCall<Q, R> call;
+
+    /** Serializes the listener's callbacks, and guards {@link #over}. */
+    private final SynchronizationContext events =
+            new SynchronizationContext((thread, failure) -> listenerThrew(failure));
+
+    private boolean over;
+    private volatile @Nullable Thread callbackThread;
+
+    GrpcCall(ClusterLink link, Spec<Q, R> spec, Listener<R> listener) {
+        this.link = link;
+        this.spec = spec;
+        this.listener = listener;
+    }
+
+    /**
+     * Starts the call.
+     *
+     * @param answersMax the number of responses that may arrive before {@link #requestNext} is called
+     */
+    void start(int answersMax) {
+        steps.execute(() -> {
+            if (state == State.NEW) {
+                inside(() -> {
+                    ClientCall<Q, R> started =
+                            link.connections().channel(spec.server).newCall(spec.method, spec.options);
+                    call = started;
+                    state = State.OPEN;
+                    started.start(new Events(), spec.identity.headers());
+                    started.request(answersMax);
+                });
+            }
+        });
+    }
+
+    /** Starts the call, sends a single request, and accepts any number of responses. */
+    void sendOnce(Q request) {
+        start(Integer.MAX_VALUE);
+        send(request);
+        halfClose();
+    }
+
+    void send(Q message) {
+        step(now -> now == State.OPEN, open -> open.sendMessage(message));
+    }
+
+    /** Half-closes the call: no more requests will be sent. */
+    void halfClose() {
+        step(now -> now == State.OPEN, open -> {
+            state = State.FINISHED;
+            open.halfClose();
+        });
+    }
+
+    /** Allows one more response (flow control). */
+    void requestNext() {
+        step(now -> now != State.LEFT, open -> open.request(1));
+    }
+
+    /** Cancels the call. The listener gets this status after this method returns, whatever gRPC reports. */
+    void end(Status status) {
+        step(now -> now != State.LEFT, open -> {
+            state = State.LEFT;
+            open.cancel(status.getDescription(), status.getCause());
+        });
+        steps.execute(() -> state = State.LEFT); // Covers a call that never started.
+        events.executeLater(() -> over(status));
+        link.later(0, events::drain);
+    }
+
+    /** Runs an operation on the gRPC call, unless the current state does not allow it. */
+    private void step(Predicate<State> allowed, Consumer<ClientCall<Q, R>> action) {
+        steps.execute(() -> {
+            ClientCall<Q, R> open = call;
+            if (open != null && allowed.test(state)) {
+                inside(() -> action.accept(open));
+            }
+        });
+    }
+
+    private static void inside(Runnable step) {
+        boolean outer = INSIDE.get();
+        INSIDE.set(true);
+        try {
+            step.run();
+        } finally {
+            INSIDE.set(outer);
+        }
+    }
+
+    private void dispatch(Runnable event) {
+        events.executeLater(event);
+        if (INSIDE.get() && !Thread.currentThread().equals(callbackThread)) {
+            link.later(0, events::drain);
+        } else {
+            // If this thread is already inside a callback, the event runs after that callback returns.
+            events.drain();
+        }
+    }
+
+    private void over(Status status) {
+        if (!over) {
+            over = true;
+            listener.ended(status);
+        }
+    }
+
+    private void grpcThrew(Throwable failure) {
+        state = state == State.OPEN ? State.FINISHED : state;
+        end(failed(failure));
+    }
+
+    private void listenerThrew(Throwable failure) {
+        log.error(
+                "a response could not be processed server={} call={}",
+                spec.server,
+                spec.method.getFullMethodName(),
+                failure);
+        end(failed(failure));
+    }
+
+    private static Status failed(Throwable failure) {
+        return Status.INTERNAL
+                .withDescription(String.valueOf(failure.getMessage()))
+                .withCause(failure);
+    }
+
+    private final class Events extends ClientCall.Listener<R> {
+
+        @Override
+        public void onMessage(R message) {
+            dispatch(() -> {
+                callbackThread = Thread.currentThread();
+                try {
+                    if (!over) {
+                        listener.onResponse(message);
+                    }
+                } finally {
+                    callbackThread = null;
+                }
+            });
+        }
+
+        @Override
+        public void onClose(Status status, Metadata trailers) {
+            dispatch(() -> over(status));
+        }
+    }
+}

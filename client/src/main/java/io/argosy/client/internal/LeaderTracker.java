@@ -1,0 +1,297 @@
+package io.argosy.client.internal;
+
+import com.google.protobuf.ByteString;
+import io.argosy.proto.v1.ClusterGrpc;
+import io.argosy.proto.v1.DescribeClusterRequest;
+import io.argosy.proto.v1.DescribeClusterResponse;
+import io.argosy.proto.v1.GroupView;
+import io.argosy.proto.v1.ReplicaView;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Tracks the replicas and the leader of each broker group that the client uses. Thread-safe.
+ *
+ * <p>When a connection is lost or a server reports no leader, the client polls the group's replicas, starting at 20 ms
+ * intervals and backing off, until one names a leader whose connection is not known to be broken. Meanwhile, requests
+ * go to any other replica, which holds them until there is a leader. If a server is unresponsive, the other replicas
+ * are asked whether it is still the leader ({@link UnresponsiveLeaderDetector}). In addition, each group is polled every 5 s, to
+ * detect membership changes and leader changes that break no connection.
+ */
+@SuppressWarnings("FutureReturnValueIgnored") // whenComplete handles both outcomes.
+final class LeaderTracker {
+
+    private static final Logger log = LoggerFactory.getLogger(LeaderTracker.class);
+
+    private static final Duration CHECK = Duration.ofSeconds(5);
+    private static final long SEARCH_FIRST_MILLIS = 20;
+    private static final long SEARCH_LAST_MILLIS = 500;
+    private static final Duration DESCRIBE_TIMEOUT = Duration.ofMillis(500);
+
+    private final ClusterLink link;
+    private final ClientIdentity identity;
+    private final Map<String, BrokerGroupReplicas> groups = new ConcurrentHashMap<>();
+    private final Set<String> searching = ConcurrentHashMap.newKeySet();
+    /** The broker groups with a {@link #recheck} lookup in flight. One lookup serves all rejected requests. */
+    private final Set<String> rechecking = ConcurrentHashMap.newKeySet();
+
+    /** The broker groups that are down and unknown to the last server that responded. */
+    private final Set<String> missed = ConcurrentHashMap.newKeySet();
+
+    private final UnresponsiveLeaderDetector silence;
+
+    LeaderTracker(ClusterLink link, ClientIdentity identity) {
+        this.link = link;
+        this.identity = identity;
+        this.silence = new UnresponsiveLeaderDetector(link, this);
+        link.every(CHECK, () -> groups.values().forEach(group -> lookUpLeader(group, 0, false)));
+    }
+
+    private BrokerGroupReplicas group(String name) {
+        return groups.computeIfAbsent(name, BrokerGroupReplicas::new);
+    }
+
+    /** Returns the server for the next attempt, or empty if all were tried. */
+    Optional<HostPort> pick(String group, Set<HostPort> tried) {
+        return group(group).pick(tried, link.connections());
+    }
+
+    /** Returns the broker group's leader, as far as this client knows. */
+    Optional<HostPort> leader(String group) {
+        return group(group).leader();
+    }
+
+    Set<HostPort> knownReplicas() {
+        Set<HostPort> known = new LinkedHashSet<>();
+        groups.values().forEach(group -> known.addAll(group.replicas()));
+        return known;
+    }
+
+    /** Returns whether no replica of the broker group is reachable, or too few to elect a leader. */
+    boolean isDown(String name) {
+        BrokerGroupReplicas group = group(name);
+        List<HostPort> replicas = group.replicas();
+        long down = replicas.stream().filter(link.connections()::isDown).count();
+        return group.isUnresponsive() || down == replicas.size() || group.lacksMajority(down);
+    }
+
+    /** Returns the UUID that distinguishes the broker group from a later one of the same name; empty if unknown. */
+    ByteString uuid(String name) {
+        return group(name).uuid();
+    }
+
+    CompletableFuture<ByteString> uuidNow(String name, Duration timeout) {
+        return pick(name, Set.of())
+                .map(server -> describe(server, timeout).thenAccept(this::learn).thenApply(learned -> uuid(name)))
+                .orElseGet(() -> CompletableFuture.failedFuture(new CallFailure(
+                        CallFailure.Kind.NOT_REACHABLE, 0, "no replica of broker group " + name + " is known")));
+    }
+
+    int batchVersion(String name) {
+        return group(name).batchVersion();
+    }
+
+    UnresponsiveLeaderDetector silence() {
+        return silence;
+    }
+
+    // --- Signs of a leader change.
+
+    /** Stops preferring a failed or unresponsive server, until a server reports it as the leader again. */
+    void distrust(String name, HostPort server) {
+        BrokerGroupReplicas group = group(name);
+        group.distrust(server);
+        search(group);
+    }
+
+    /** Rechecks the leader after a server returned a retryable error, which may mean that there is no leader. */
+    void recheck(String name) {
+        if (rechecking.add(name)) {
+            lookUpLeader(group(name), 0, false);
+        }
+    }
+
+    void connectionLost(HostPort server) {
+        for (BrokerGroupReplicas group : groups.values()) {
+            if (group.replicas().contains(server)) {
+                log.debug("lost connection server={} group={}", server, group.name());
+                group.distrust(server);
+                search(group);
+            }
+        }
+    }
+
+    /** Returns whether another server is known to be the leader of the broker group. */
+    boolean isReplaced(String group, HostPort server) {
+        Optional<HostPort> leader = leader(group);
+        return leader.isPresent() && !leader.get().equals(server);
+    }
+
+    /**
+     * Asks another replica for the leader. An unresponsive follower is kept, because it may only be waiting for a
+     * forwarded request, as any other replica would.
+     */
+    void askOthers(String name, HostPort silent) {
+        group(name)
+                .anyBut(Set.of(silent), link.connections())
+                .ifPresent(other -> describe(other, DESCRIBE_TIMEOUT).thenAccept(this::learn));
+    }
+
+    // --- Leader lookups.
+
+    private void search(BrokerGroupReplicas group) {
+        if (group.leader().isEmpty() && searching.add(group.name())) {
+            lookUpLeader(group, 0, true);
+        }
+    }
+
+    /**
+     * Asks one server for the broker group's leader.
+     *
+     * @param search whether to keep polling until there is a leader
+     */
+    private void lookUpLeader(BrokerGroupReplicas group, int round, boolean search) {
+        Optional<HostPort> known =
+                group.replicas().isEmpty() ? Optional.empty() : group.pick(new HashSet<>(), link.connections());
+        if (link.isClosed() || known.isEmpty()) {
+            (search ? searching : rechecking).remove(group.name());
+            return;
+        }
+        // If all known replicas are unreachable, the broker group may have moved to other addresses.
+        HostPort server = link.connections().isBroken(known.get())
+                ? link.pick(RequestTarget.ANYONE, Set.of()).orElse(known.get())
+                : known.get();
+        describe(server, DESCRIBE_TIMEOUT)
+                .thenAccept(cluster -> learn(cluster, group, server))
+                .whenComplete((learned, failure) -> {
+                    if (group.replicas().contains(server)) {
+                        group.recordLookup(
+                                failure != null && !link.connections().isBroken(server));
+                    }
+                    if (failure != null) {
+                        group.distrust(server);
+                    }
+                    if (search) {
+                        continueSearch(group, round);
+                    } else {
+                        rechecking.remove(group.name());
+                        search(group);
+                    }
+                });
+    }
+
+    private void continueSearch(BrokerGroupReplicas group, int round) {
+        if (group.leader().isPresent()) {
+            searching.remove(group.name());
+            log.debug("found leader group={} leader={}", group.name(), group.leader());
+        } else {
+            long waitMillis = Math.min(SEARCH_LAST_MILLIS, SEARCH_FIRST_MILLIS << Math.min(round, 8));
+            link.after(waitMillis, () -> lookUpLeader(group, round + 1, true));
+        }
+    }
+
+    void track(DescribeClusterResponse cluster) {
+        cluster.getGroupsList().forEach(view -> group(view.getName()));
+        learn(cluster);
+    }
+
+    /** Applies a lookup's response. Only a broker group's own replicas know for certain that it has no leader. */
+    private void learn(DescribeClusterResponse cluster, BrokerGroupReplicas asked, HostPort server) {
+        learn(cluster);
+        if (asked.replicas().contains(server)) {
+            cluster.getGroupsList().stream()
+                    .filter(view -> view.getName().equals(asked.name()))
+                    .forEach(view -> asked.recordLeadership(view.getLeaderId() != 0, link.nanoTime()));
+        }
+    }
+
+    private void learn(DescribeClusterResponse cluster) {
+        for (GroupView view : cluster.getGroupsList()) {
+            BrokerGroupReplicas group = groups.get(view.getName());
+            if (group != null && group.learn(view, link.connections())) {
+                learnReplicas(
+                        view.getName(),
+                        view.getReplicasList().stream()
+                                .map(ReplicaView::getClientAddress)
+                                .filter(address -> !address.isEmpty())
+                                .map(HostPort::parse)
+                                .toList());
+            }
+        }
+        Set<String> known =
+                cluster.getGroupsList().stream().map(GroupView::getName).collect(Collectors.toSet());
+        missed.removeAll(known);
+        for (BrokerGroupReplicas group : groups.values()) {
+            if (!known.contains(group.name()) && !group.replicas().isEmpty() && isDown(group.name())) {
+                handleMissing(group);
+            }
+        }
+    }
+
+    /**
+     * Handles a broker group that may have left the cluster. Once no route contains it, the client stops polling it,
+     * until it appears in a route again.
+     */
+    private void handleMissing(BrokerGroupReplicas group) {
+        List<String> topics = link.routes().topicsIn(group.name());
+        if (topics.isEmpty()) {
+            log.info("broker group is gone group={}", group.name());
+            List<HostPort> gone = group.replicas();
+            group.learnReplicas(List.of());
+            gone.forEach(group::distrust);
+            Set<HostPort> others = knownReplicas();
+            gone.stream().filter(server -> !others.contains(server)).forEach(link.connections()::forget);
+        } else if (missed.add(group.name())) {
+            topics.forEach(link::refresh);
+        }
+    }
+
+    void learnReplicas(String name, List<HostPort> addresses) {
+        BrokerGroupReplicas group = group(name);
+        if (!addresses.isEmpty() && !Set.copyOf(group.replicas()).equals(Set.copyOf(addresses))) {
+            log.info("group={} replicas={}", name, addresses);
+            group.learnReplicas(addresses);
+            addresses.forEach(link.connections()::warm);
+            search(group);
+        }
+    }
+
+    /** Requests the cluster description from one server. */
+    CompletableFuture<DescribeClusterResponse> describe(HostPort server, Duration timeout) {
+        CompletableFuture<DescribeClusterResponse> result = new CompletableFuture<>();
+        new GrpcCall<>(
+                        link,
+                        new GrpcCall.Spec<>(
+                                server, ClusterGrpc.getDescribeClusterMethod(), link.endingAfter(timeout), identity),
+                        new GrpcCall.Listener<DescribeClusterResponse>() {
+                            private @Nullable DescribeClusterResponse answer;
+
+                            @Override
+                            public void onResponse(DescribeClusterResponse message) {
+                                answer = message;
+                            }
+
+                            @Override
+                            public void ended(io.grpc.Status status) {
+                                if (status.isOk() && answer != null) {
+                                    result.complete(answer);
+                                } else {
+                                    result.completeExceptionally(link.notReachable(server, status));
+                                }
+                            }
+                        })
+                .sendOnce(DescribeClusterRequest.getDefaultInstance());
+        return result;
+    }
+}

@@ -1,0 +1,65 @@
+package io.argosy.client.internal;
+
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.WireFormat;
+import io.argosy.proto.v1.FetchResponse;
+import io.argosy.proto.v1.Run;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * A {@link FetchResponse} parsed without copying: the payloads are views of the array that holds the response.
+ *
+ * @param code the RocketMQ status code
+ * @param nextOffset the offset to fetch next
+ */
+public record ParsedFetchResponse(long correlation, int code, String message, long nextOffset, List<FetchedRun> runs) {
+
+    static ParsedFetchResponse parse(byte[] bytes) throws IOException {
+        CodedInputStream in = CodedInputStream.newInstance(bytes);
+        long correlation = 0;
+        int code = 0;
+        String message = "";
+        long nextOffset = 0;
+        List<FetchedRun> runs = new ArrayList<>();
+        for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+            switch (WireFormat.getTagFieldNumber(tag)) {
+                case FetchResponse.CORRELATION_FIELD_NUMBER -> correlation = in.readUInt64();
+                case FetchResponse.CODE_FIELD_NUMBER -> code = in.readUInt32();
+                case FetchResponse.MESSAGE_FIELD_NUMBER -> message = in.readStringRequireUtf8();
+                case FetchResponse.NEXT_OFFSET_FIELD_NUMBER -> nextOffset = in.readUInt64();
+                case FetchResponse.RUNS_FIELD_NUMBER -> runs.add(run(in, bytes));
+                default -> in.skipField(tag);
+            }
+        }
+        return new ParsedFetchResponse(correlation, code, message, nextOffset, runs);
+    }
+
+    private static FetchedRun run(CodedInputStream in, byte[] bytes) throws IOException {
+        int outer = in.pushLimit(in.readRawVarint32());
+        long baseOffset = 0;
+        int firstOrdinal = 0;
+        int count = 0;
+        long timestampMillis = 0;
+        ByteBuffer payload = ByteBuffer.allocate(0);
+        for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+            switch (WireFormat.getTagFieldNumber(tag)) {
+                case Run.BASE_OFFSET_FIELD_NUMBER -> baseOffset = in.readUInt64();
+                case Run.FIRST_ORDINAL_FIELD_NUMBER -> firstOrdinal = in.readUInt32();
+                case Run.COUNT_FIELD_NUMBER -> count = in.readUInt32();
+                case Run.TIMESTAMP_MILLIS_FIELD_NUMBER -> timestampMillis = in.readUInt64();
+                case Run.PAYLOAD_FIELD_NUMBER -> {
+                    int length = in.readRawVarint32();
+                    int position = in.getTotalBytesRead();
+                    in.skipRawBytes(length);
+                    payload = ByteBuffer.wrap(bytes, position, length).slice();
+                }
+                default -> in.skipField(tag);
+            }
+        }
+        in.popLimit(outer);
+        return new FetchedRun(baseOffset, firstOrdinal, count, timestampMillis, payload);
+    }
+}

@@ -1,0 +1,213 @@
+package io.argosy.client.internal;
+
+import io.argosy.proto.v2.Address;
+import io.argosy.proto.v2.MessageQueue;
+import io.argosy.proto.v2.Permission;
+import io.argosy.proto.v2.QueryRouteRequest;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Caches topic routes, and refreshes them every 30 s and whenever a topic gains queues. Thread-safe. */
+@SuppressWarnings("FutureReturnValueIgnored") // whenComplete handles both outcomes.
+final class RouteCache {
+
+    private static final Logger log = LoggerFactory.getLogger(RouteCache.class);
+
+    private static final Duration REFRESH = Duration.ofSeconds(30);
+
+    /** The minimum interval between refreshes for new queues, of which name servers learn shortly after producers. */
+    private static final long AGAIN_NANOS = Duration.ofMillis(200).toNanos();
+
+    private final ClusterLink link;
+    private final ClientIdentity identity;
+    private final BiConsumer<String, List<HostPort>> onReplicas;
+    private final Map<String, CompletableFuture<TopicRoute>> routes = new ConcurrentHashMap<>();
+    private final Map<String, CachedRoute> learned = new ConcurrentHashMap<>();
+    private final Map<QueueCountKey, ReportedQueueCount> queueCounts = new ConcurrentHashMap<>();
+    private final List<Consumer<TopicRoute>> listeners = new CopyOnWriteArrayList<>();
+
+    /** A topic's route, with the response from which it was parsed. */
+    private record CachedRoute(RawRouteResponse answer, TopicRoute route) {
+
+        int queues(String group) {
+            return (int) route.queues().stream()
+                    .filter(queue -> queue.group().equals(group))
+                    .count();
+        }
+    }
+
+    /** The topic and broker group of a reported queue count. */
+    private record QueueCountKey(String topic, String group) {}
+
+    private record ReportedQueueCount(int queues, long askedNanos) {}
+
+    /**
+     * Creates an empty cache.
+     *
+     * @param onReplicas called with the replica addresses of each broker group in a new route
+     */
+    RouteCache(ClusterLink link, ClientIdentity identity, BiConsumer<String, List<HostPort>> onReplicas) {
+        this.link = link;
+        this.identity = identity;
+        this.onReplicas = onReplicas;
+        link.every(REFRESH, this::refreshAll);
+    }
+
+    CompletableFuture<TopicRoute> route(String topic, Duration timeout) {
+        long deadlineNanos = link.nanoTime() + timeout.toNanos();
+        CompletableFuture<TopicRoute> asked = new CompletableFuture<>();
+        CompletableFuture<TopicRoute> others = routes.putIfAbsent(topic, asked);
+        if (others != null) {
+            return others.isDone() ? others : others.exceptionallyCompose(why -> retry(topic, deadlineNanos, why));
+        }
+        fetch(topic, timeout).whenComplete((route, failure) -> {
+            if (failure == null) {
+                asked.complete(route);
+            } else {
+                routes.remove(topic, asked);
+                asked.completeExceptionally(failure);
+            }
+        });
+        return asked;
+    }
+
+    /** Retries while time remains, because the failed lookup may have been another caller's, with a shorter timeout. */
+    private CompletableFuture<TopicRoute> retry(String topic, long deadlineNanos, Throwable failure) {
+        Throwable cause = CallFailure.unwrap(failure);
+        long leftNanos = deadlineNanos - link.nanoTime();
+        boolean passes = cause instanceof CallFailure known
+                && known.kind() != CallFailure.Kind.REFUSED
+                && known.kind() != CallFailure.Kind.CLOSED;
+        return passes && leftNanos > 0
+                ? route(topic, Duration.ofNanos(leftNanos))
+                : CompletableFuture.failedFuture(cause);
+    }
+
+    void listen(Consumer<TopicRoute> listener) {
+        listeners.add(listener);
+    }
+
+    void stopListening(Consumer<TopicRoute> listener) {
+        listeners.remove(listener);
+    }
+
+    void refresh(String topic) {
+        fetch(topic, link.settings().requestTimeout()).whenComplete((route, failure) -> {
+            if (failure != null) {
+                log.debug("route not refreshed topic={} reason={}", topic, failure.getMessage());
+            }
+        });
+    }
+
+    CompletableFuture<TopicRoute> lookUp(String topic, Duration timeout) {
+        return fetch(topic, timeout).whenComplete((route, failure) -> {
+            if (!routes.containsKey(topic)) {
+                learned.remove(topic);
+            }
+        });
+    }
+
+    /**
+     * Refreshes the route if the queue count that a broker group reported differs from it. Cheap if nothing changed.
+     */
+    void hasQueues(String topic, String group, int count) {
+        QueueCountKey key = new QueueCountKey(topic, group);
+        ReportedQueueCount before = queueCounts.get(key);
+        if (before != null && before.queues == count) {
+            return;
+        }
+        CachedRoute known = learned.get(topic);
+        long now = link.nanoTime();
+        if (known == null || known.queues(group) == count) {
+            queueCounts.put(key, new ReportedQueueCount(count, now));
+        } else if (before == null || now - before.askedNanos >= AGAIN_NANOS) {
+            // Record the route's count, so that refreshes continue until the route matches the reported count.
+            queueCounts.put(key, new ReportedQueueCount(known.queues(group), now));
+            refresh(topic);
+        }
+    }
+
+    /** Returns the topics whose latest route contains the broker group. */
+    List<String> topicsIn(String group) {
+        return learned.values().stream()
+                .map(CachedRoute::route)
+                .filter(route -> route.groups().contains(group))
+                .map(TopicRoute::topic)
+                .toList();
+    }
+
+    private void refreshAll() {
+        routes.forEach((topic, route) -> {
+            if (route.isDone()) {
+                refresh(topic);
+            }
+        });
+    }
+
+    private CompletableFuture<TopicRoute> fetch(String topic, Duration timeout) {
+        QueryRouteRequest request = QueryRouteRequest.newBuilder()
+                .setTopic(RouteQueue.resource(link.settings().namespace(), topic))
+                .setEndpoints(BrokerSessions.accessPoint(link.settings()))
+                .build();
+        return link.request(
+                        RequestTarget.ANYONE,
+                        RawRouteResponse.METHOD,
+                        request,
+                        identity,
+                        "looking up topic " + topic,
+                        timeout,
+                        RawRouteResponse::status)
+                .thenApply(answer -> learn(topic, answer));
+    }
+
+    private TopicRoute learn(String topic, RawRouteResponse answer) {
+        CachedRoute known = learned.get(topic);
+        CachedRoute newest = known != null && known.answer.hasSameBytes(answer)
+                ? known
+                : new CachedRoute(answer, decode(topic, answer.queues()));
+        learned.put(topic, newest);
+        TopicRoute route = newest.route;
+        if (routes.containsKey(topic)) {
+            routes.put(topic, CompletableFuture.completedFuture(route));
+        }
+        listeners.forEach(listener -> listener.accept(route));
+        return route;
+    }
+
+    private TopicRoute decode(String topic, List<MessageQueue> answer) {
+        List<RouteQueue> queues = new ArrayList<>();
+        Map<String, List<HostPort>> replicas = new LinkedHashMap<>();
+        for (MessageQueue queue : answer) {
+            if (queue.getBroker().getId() != 0) {
+                continue; // Only broker ID 0 accepts sends. In RocketMQ, other IDs are read-only replicas.
+            }
+            String name = queue.getBroker().getName();
+            Permission permission = queue.getPermission();
+            queues.add(new RouteQueue(
+                    topic,
+                    name,
+                    queue.getId(),
+                    permission == Permission.READ || permission == Permission.READ_WRITE,
+                    permission == Permission.WRITE || permission == Permission.READ_WRITE));
+            if (!replicas.containsKey(name)) {
+                List<HostPort> addresses = new ArrayList<>();
+                for (Address address : queue.getBroker().getEndpoints().getAddressesList()) {
+                    addresses.add(new HostPort(address.getHost(), address.getPort()));
+                }
+                replicas.put(name, addresses);
+            }
+        }
+        replicas.forEach(onReplicas);
+        return new TopicRoute(topic, queues, List.copyOf(replicas.keySet()));
+    }
+}

@@ -1,0 +1,109 @@
+package io.argosy.client.internal;
+
+import io.argosy.client.internal.CallFailure.Kind;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * One attempt of a server-streaming call, such as receive or pull. It collects all responses before it reports them. It
+ * does not retry, because the caller sends its next request anyway.
+ */
+public final class ServerStreamingCall<Q, R> implements GrpcCall.Listener<R> {
+
+    private static final Status NOT_WANTED = Status.CANCELLED.withDescription("no longer wanted");
+
+    private final ClusterLink link;
+    private final RequestTarget.Group target;
+    private final HostPort server;
+    private final String what;
+    private final ResponseCallback<List<R>> reply;
+    private final GrpcCall<Q, R> call;
+    private final List<R> messages = new ArrayList<>();
+    private final UnresponsiveLeaderDetector.WatchedCall watched;
+
+    private ServerStreamingCall(
+            ClusterLink link,
+            RequestTarget.Group target,
+            GrpcCall.Spec<Q, R> spec,
+            String what,
+            ResponseCallback<List<R>> reply) {
+        this.link = link;
+        this.target = target;
+        this.server = spec.server();
+        this.what = what;
+        this.reply = reply;
+        this.call = new GrpcCall<>(link, spec, this);
+        this.watched = link.silence().beganLongPoll(target.name(), server, this::abandon);
+    }
+
+    /**
+     * Starts the call. Returns empty, and fails the reply, if no server is available.
+     *
+     * @param reply the callback, which is invoked exactly once after this method has returned, even on cancellation
+     */
+    public static <Q, R> Optional<ServerStreamingCall<Q, R>> start(
+            ClusterLink link,
+            String group,
+            MethodDescriptor<Q, R> method,
+            Q request,
+            ClientIdentity identity,
+            String what,
+            Duration timeout,
+            ResponseCallback<List<R>> reply) {
+        RequestTarget.Group target = new RequestTarget.Group(group);
+        Optional<HostPort> server = link.isClosed() ? Optional.empty() : link.pick(target, Set.of());
+        if (server.isEmpty()) {
+            CallFailure failure = new CallFailure(
+                    link.isClosed() ? Kind.CLOSED : Kind.NOT_REACHABLE,
+                    0,
+                    what + " failed: no server of group " + group + " is known");
+            link.later(0, () -> reply.failed(failure));
+            return Optional.empty();
+        }
+        ServerStreamingCall<Q, R> stream = new ServerStreamingCall<>(
+                link,
+                target,
+                new GrpcCall.Spec<>(server.get(), method, link.endingAfter(timeout), identity),
+                what,
+                reply);
+        stream.call.sendOnce(request);
+        return Optional.of(stream);
+    }
+
+    /** Cancels the call. The reply fails, unless it has already been completed. */
+    public void cancel() {
+        call.end(NOT_WANTED);
+    }
+
+    /** Abandons the call, because the server is unresponsive and another replica has become the leader. */
+    private void abandon() {
+        call.end(Status.CANCELLED.withDescription("another replica is the leader"));
+    }
+
+    @Override
+    public void onResponse(R message) {
+        messages.add(message);
+    }
+
+    @Override
+    public void ended(Status status) {
+        link.silence().ended(watched);
+        if (status.isOk() && !messages.isEmpty()) {
+            reply.onResponse(messages);
+            return;
+        }
+        boolean cancelled = status.equals(NOT_WANTED);
+        if (!cancelled) {
+            link.distrust(target, server);
+        }
+        reply.failed(new CallFailure(
+                cancelled ? Kind.CLOSED : Kind.NOT_REACHABLE,
+                0,
+                what + " failed: " + link.notReachable(server, status).getMessage()));
+    }
+}

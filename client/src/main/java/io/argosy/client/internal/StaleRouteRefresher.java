@@ -1,0 +1,121 @@
+package io.argosy.client.internal;
+
+import io.argosy.proto.v2.Code;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+/**
+ * Refreshes a topic's route after a broker has responded with {@code TOPIC_NOT_FOUND}. A topic that is deleted and
+ * created again, or restored, can be in another broker group. Name servers learn of that shortly after the brokers, so
+ * the lookup is repeated for about three seconds. Thread-safe.
+ */
+@SuppressWarnings("FutureReturnValueIgnored") // whenComplete handles both outcomes.
+public final class StaleRouteRefresher {
+
+    /** The pause before each lookup. */
+    private static final List<Integer> PAUSES_MILLIS = List.of(0, 100, 200, 400, 800, 1_600);
+
+    private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(2);
+
+    private final ClusterLink link;
+
+    /** Lookups in flight, by topic. Requests that are rejected together share one. */
+    private final Map<String, CompletableFuture<Boolean>> lookups = new ConcurrentHashMap<>();
+
+    private final Set<String> watched = ConcurrentHashMap.newKeySet();
+
+    StaleRouteRefresher(ClusterLink link) {
+        this.link = link;
+    }
+
+    /** Returns whether a broker does not have the topic or queue, and no attempt of the request has taken effect. */
+    public static boolean isIndicatedBy(CallFailure failure) {
+        return failure.isRejection() && failure.code() == Code.TOPIC_NOT_FOUND_VALUE && !failure.mayHaveTakenEffect();
+    }
+
+    /**
+     * Refreshes the route for a rejected request. Route listeners have the new route before the future completes.
+     *
+     * @param retries how often the request has been retried for this reason
+     * @return true if the request should be retried; false if the topic does not exist, the retries are used up, the
+     *     deadline comes first or the client is closed. The future never fails.
+     */
+    public CompletableFuture<Boolean> refreshForRetry(String topic, int retries, long deadlineNanos) {
+        if (retries >= PAUSES_MILLIS.size()) {
+            return CompletableFuture.completedFuture(false);
+        }
+        long pauseNanos = TimeUnit.MILLISECONDS.toNanos(PAUSES_MILLIS.get(retries));
+        long leftNanos = deadlineNanos - link.nanoTime();
+        CompletableFuture<Boolean> retry = new CompletableFuture<>();
+        if (leftNanos <= pauseNanos
+                || !link.afterNanos(pauseNanos, () -> lookUp(topic).thenAccept(retry::complete))) {
+            retry.complete(false);
+        } else if (leftNanos < pauseNanos + LOOKUP_TIMEOUT.toNanos()) {
+            link.later(leftNanos, () -> retry.complete(false));
+        }
+        return retry;
+    }
+
+    /** Makes a request that chooses its broker group from the current routes, and retries it while those are stale. */
+    public <R> CompletableFuture<R> retrying(
+            Collection<String> topics, Duration timeout, Supplier<CompletableFuture<R>> request) {
+        return retrying(topics, 0, link.nanoTime() + timeout.toNanos(), request);
+    }
+
+    private <R> CompletableFuture<R> retrying(
+            Collection<String> topics, int retries, long deadlineNanos, Supplier<CompletableFuture<R>> request) {
+        return request.get().exceptionallyCompose(thrown -> {
+            if (!(CallFailure.unwrap(thrown) instanceof CallFailure failure && isIndicatedBy(failure))) {
+                return CompletableFuture.failedFuture(thrown);
+            }
+            CompletableFuture<Boolean> all = CompletableFuture.completedFuture(true);
+            for (String topic : topics) {
+                all = all.thenCombine(refreshForRetry(topic, retries, deadlineNanos), Boolean::logicalAnd);
+            }
+            return all.thenCompose(retry -> retry
+                    ? retrying(topics, retries + 1, deadlineNanos, request)
+                    : CompletableFuture.failedFuture(thrown));
+        });
+    }
+
+    /**
+     * Refreshes the route after each of the pauses, for a consumer. A consumer cannot count on a second rejection,
+     * because a broker that may create the topic lets the next receive wait for it.
+     */
+    public void watch(String topic) {
+        if (watched.add(topic)) {
+            watch(topic, 0);
+        }
+    }
+
+    private void watch(String topic, int round) {
+        if (round == PAUSES_MILLIS.size()
+                || !link.after(PAUSES_MILLIS.get(round), () -> lookUp(topic).thenRun(() -> watch(topic, round + 1)))) {
+            watched.remove(topic);
+        }
+    }
+
+    /** Completes with false if the lookup was rejected or the client is closed. */
+    private CompletableFuture<Boolean> lookUp(String topic) {
+        CompletableFuture<Boolean> lookup = new CompletableFuture<>();
+        CompletableFuture<Boolean> shared = lookups.putIfAbsent(topic, lookup);
+        if (shared != null) {
+            return shared;
+        }
+        link.routes().lookUp(topic, LOOKUP_TIMEOUT).whenComplete((route, thrown) -> {
+            lookups.remove(topic);
+            boolean rejected = thrown != null
+                    && CallFailure.unwrap(thrown) instanceof CallFailure failure
+                    && failure.isRejection();
+            lookup.complete(!rejected && !link.isClosed());
+        });
+        return lookup;
+    }
+}

@@ -1,0 +1,20 @@
+package io.argosy.client.internal;
+
+import java.util.List;
+
+/**
+ * The route of a topic: its queues, in the cluster's fixed order.
+ *
+ * @param groups the names of the broker groups that host the topic's queues
+ */
+public record TopicRoute(String topic, List<RouteQueue> queues, List<String> groups) {
+
+    public TopicRoute {
+        queues = List.copyOf(queues);
+        groups = List.copyOf(groups);
+    }
+
+    public List<RouteQueue> writable() {
+        return queues.stream().filter(RouteQueue::writable).toList();
+    }
+}

@@ -1,0 +1,121 @@
+package io.argosy.client.internal;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Detects unresponsive leaders by watching the calls in flight. A frozen or partitioned leader keeps its connection
+ * open but does not respond. The other replicas are then asked for the leader, and once it is known to have changed,
+ * the calls are abandoned so that they move to the new leader. Long polls move too, but never trigger the lookup, since
+ * they are expected to wait. No timer runs while no call is in flight.
+ */
+final class UnresponsiveLeaderDetector {
+
+    private static final long SILENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+    private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+    /** The check interval while all calls in flight are long polls. */
+    private static final long LONG_CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /** A call in flight. */
+    static final class WatchedCall {
+        private final String group;
+        private final HostPort server;
+        private final long sinceNanos;
+        private final boolean waits;
+        private final Runnable leave;
+
+        private WatchedCall(String group, HostPort server, long sinceNanos, boolean waits, Runnable leave) {
+            this.group = group;
+            this.server = server;
+            this.sinceNanos = sinceNanos;
+            this.waits = waits;
+            this.leave = leave;
+        }
+    }
+
+    private final ClusterLink link;
+    private final LeaderTracker leaders;
+    private final RecurringCheck sweep;
+
+    // Guarded by this.
+    private final Set<WatchedCall> open = new LinkedHashSet<>();
+    /** The time of each server's last response. */
+    private final Map<HostPort, Long> lastResponseNanos = new HashMap<>();
+
+    UnresponsiveLeaderDetector(ClusterLink link, LeaderTracker leaders) {
+        this.link = link;
+        this.leaders = leaders;
+        this.sweep = new RecurringCheck(link, this::check);
+    }
+
+    /**
+     * Starts watching a call.
+     *
+     * @param leave cancels the call, so that it is retried on another server
+     */
+    WatchedCall began(String group, HostPort server, Runnable leave) {
+        return watch(new WatchedCall(group, server, link.nanoTime(), false, leave), SILENCE_NANOS);
+    }
+
+    /** Like {@link #began}, for a long poll. */
+    WatchedCall beganLongPoll(String group, HostPort server, Runnable leave) {
+        return watch(new WatchedCall(group, server, link.nanoTime(), true, leave), LONG_CHECK_NANOS);
+    }
+
+    private WatchedCall watch(WatchedCall call, long nanos) {
+        synchronized (this) {
+            open.add(call);
+        }
+        sweep.within(nanos);
+        return call;
+    }
+
+    synchronized void recordResponse(HostPort server) {
+        lastResponseNanos.put(server, link.nanoTime());
+    }
+
+    synchronized void ended(WatchedCall call) {
+        open.remove(call);
+    }
+
+    private long check() {
+        List<WatchedCall> silent = silent();
+        Set<HostPort> asked = new HashSet<>();
+        for (WatchedCall call : silent) {
+            if (leaders.isReplaced(call.group, call.server)) {
+                takeAll(call.server).forEach(each -> each.leave.run());
+            } else if (!call.waits && asked.add(call.server)) {
+                leaders.askOthers(call.group, call.server);
+            }
+        }
+        synchronized (this) {
+            return open.isEmpty()
+                    ? RecurringCheck.NEVER
+                    : open.stream().allMatch(call -> call.waits) ? LONG_CHECK_NANOS : CHECK_NANOS;
+        }
+    }
+
+    /** Returns the calls whose server has not responded for too long. */
+    private synchronized List<WatchedCall> silent() {
+        long now = link.nanoTime();
+        return open.stream()
+                .filter(call -> {
+                    long heard = lastResponseNanos.getOrDefault(call.server, call.sinceNanos);
+                    return Math.min(now - heard, now - call.sinceNanos) >= SILENCE_NANOS;
+                })
+                .toList();
+    }
+
+    private synchronized List<WatchedCall> takeAll(HostPort server) {
+        List<WatchedCall> calls = new ArrayList<>(open);
+        calls.removeIf(call -> !call.server.equals(server));
+        calls.forEach(open::remove);
+        return calls;
+    }
+}

@@ -1,0 +1,109 @@
+package io.argosy.client.internal.batch;
+
+import io.argosy.client.Message;
+import io.argosy.client.SendListener;
+import io.argosy.client.internal.CallFailure;
+import io.argosy.client.internal.ClusterLink;
+import io.argosy.client.internal.TopicRoute;
+import io.argosy.client.internal.send.SenderContext;
+import io.argosy.wire.batch.CompactBatch;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.IntSupplier;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends half messages and delayed messages in compact batches. Each kind has its own sender and producer ID, because
+ * alternating kinds in one lane would produce batches of one message. Thread-safe.
+ */
+public final class DeferredBatchSender {
+
+    /** One day less than the brokers' limit, because one rejected message would fail its whole batch. */
+    private static final Duration DELAY_MAX = Duration.ofDays(365);
+
+    private final ClusterLink link;
+    private final Duration maxBlock;
+    private final SenderWithTopics halves;
+    private final SenderWithTopics delayed;
+
+    private record SenderWithTopics(BatchSender sender, Map<String, TopicBacklogs> topics) {
+
+        void learn(TopicRoute route) {
+            TopicBacklogs known = topics.get(route.topic());
+            if (known != null) {
+                sender.learn(known, route);
+            }
+        }
+    }
+
+    /** Creates one {@link BatchSender} for each kind, with a producer ID and first message ID from the suppliers. */
+    public DeferredBatchSender(SenderContext origin, LongSupplier producers, IntSupplier firstIds) {
+        this.link = origin.link();
+        this.maxBlock = origin.options().maxBlock();
+        this.halves = new SenderWithTopics(
+                new BatchSender(origin, producers.getAsLong(), firstIds.getAsInt()), new ConcurrentHashMap<>());
+        this.delayed = new SenderWithTopics(
+                new BatchSender(origin, producers.getAsLong(), firstIds.getAsInt()), new ConcurrentHashMap<>());
+    }
+
+    /**
+     * Adds a message, like {@link BatchSender#add}. The topic's route must be cached.
+     *
+     * @param half whether the message belongs to a transaction
+     * @return false if the message must be sent individually, which includes every message that brokers might not
+     *     accept as delayed or transactional, so that they validate it on its own
+     * @throws CallFailure if the message cannot be sent at all
+     */
+    public boolean add(
+            Message message, boolean half, int messageBytes, @Nullable SendListener listener, int heldBytes) {
+        boolean timed =
+                message.deliverAt().isPresent() || message.deliverAfter().isPresent();
+        if (half == timed || message.messageGroup().isPresent()) {
+            return false;
+        }
+        Optional<Long> dueMillis = half ? Optional.of(CompactBatch.HALF) : dueMillis(message);
+        SenderWithTopics kind = half ? halves : delayed;
+        return dueMillis.isPresent()
+                && kind.sender.addDeferred(
+                        topic(kind, message.topic()), message, dueMillis.get(), messageBytes, listener, heldBytes);
+    }
+
+    /** Returns the delivery time, or empty if it has passed or is too far in the future. */
+    private Optional<Long> dueMillis(Message message) {
+        Instant now = link.settings().clock().instant();
+        Instant due = message.deliverAt()
+                .orElseGet(() -> now.plus(message.deliverAfter().orElseThrow()));
+        return due.isAfter(now) && due.isBefore(now.plus(DELAY_MAX))
+                ? Optional.of(Math.max(CompactBatch.HALF + 1, due.toEpochMilli()))
+                : Optional.empty();
+    }
+
+    private TopicBacklogs topic(SenderWithTopics kind, String name) {
+        TopicBacklogs known = kind.topics.get(name);
+        if (known != null) {
+            return known;
+        }
+        TopicRoute route = link.route(name, maxBlock).join();
+        return kind.topics.computeIfAbsent(name, topic -> kind.sender.topic(route));
+    }
+
+    public void learn(TopicRoute route) {
+        halves.learn(route);
+        delayed.learn(route);
+    }
+
+    /** See {@link BatchSender#flush}. */
+    public CompletableFuture<Void> flush() {
+        return CompletableFuture.allOf(halves.sender.flush(), delayed.sender.flush());
+    }
+
+    public void close() {
+        halves.sender.close();
+        delayed.sender.close();
+    }
+}

@@ -1,0 +1,197 @@
+package io.argosy.client.internal.ordered;
+
+import io.argosy.client.Message;
+import io.argosy.client.internal.CallFailure;
+import io.argosy.client.internal.ClusterLink;
+import io.argosy.client.internal.HostName;
+import io.argosy.client.internal.ProduceStreams;
+import io.argosy.client.internal.ProduceStreams.OutgoingBatch;
+import io.argosy.client.internal.RouteQueue;
+import io.argosy.client.internal.send.MessageId;
+import io.argosy.client.internal.send.SenderContext;
+import io.argosy.proto.v2.Code;
+import io.argosy.wire.batch.BodyCodec;
+import io.argosy.wire.batch.CompactBatchBuilder;
+import io.argosy.wire.batch.CompactBatchBuilder.HeaderFields;
+import io.argosy.wire.batch.MessageGroupPartitioner;
+import io.argosy.wire.batch.MessageIds;
+import io.argosy.wire.bulk.InboundProduceRequest;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Sends the messages of a lane as compact batches, one per queue. The cluster deduplicates by the latest sequence
+ * number of each producer and queue, which allows only one batch in flight. The lanes of a topic may share queues, so
+ * each lane number has its own instance, with its own producer ID. Thread-safe.
+ */
+final class OrderedBatchSender implements AutoCloseable {
+
+    /** Receives the outcome of each message, in request order and on one thread. */
+    interface OutcomeListener {
+
+        void stored(OrderedMessage send, MessageId id, long queueOffset);
+
+        /** Called if the message's batch was rejected and never stored. The message may succeed if it is sent alone. */
+        void rejected(OrderedMessage send, CallFailure why);
+
+        void failed(OrderedMessage send, CallFailure why);
+
+        /** Called after the last message's outcome. */
+        void completed();
+    }
+
+    private final ClusterLink link;
+    private final BodyCodec codec;
+    private final ProduceStreams streams;
+    private final long producer;
+
+    /** One counter for all queues, since sequence numbers must increase but may have gaps. */
+    private final AtomicLong sequence = new AtomicLong();
+
+    private final AtomicInteger idCounter = new AtomicInteger();
+
+    /** Creates a sender with the given nonzero producer ID. */
+    OrderedBatchSender(SenderContext origin, long producer) {
+        this.link = origin.link();
+        this.codec = origin.options().compression();
+        this.streams = new ProduceStreams(link, origin.identity());
+        this.producer = producer;
+    }
+
+    /**
+     * Sends the messages of one request. Called without the lanes' lock.
+     *
+     * @param queues the number of queues over which the topic distributes its message groups
+     */
+    void send(OrderedLane lane, List<OrderedMessage> sends, int queues, long deadlineNanos, OutcomeListener outcomes) {
+        Request request = new Request(sends, queues, outcomes);
+        List<OutgoingBatch> parcels = new ArrayList<>(request.batches.size());
+        for (Batch batch : request.batches.values()) {
+            RouteQueue queue = new RouteQueue(lane.topic.name, lane.brokerGroup, batch.labels.queueId(), true, true);
+            parcels.add(new OutgoingBatch(queue, batch::seal, deadlineNanos, batch));
+        }
+        for (int from = 0; from < parcels.size(); from += InboundProduceRequest.BATCHES_MAX) {
+            streams.send(parcels.subList(from, Math.min(parcels.size(), from + InboundProduceRequest.BATCHES_MAX)));
+        }
+    }
+
+    @Override
+    public void close() {
+        streams.close();
+    }
+
+    private final class Request {
+
+        private final List<OrderedMessage> sends;
+        private final int queues;
+        private final OutcomeListener outcomes;
+        private final Map<Integer, Batch> batches = new LinkedHashMap<>();
+
+        /**
+         * The number of batches without an outcome. It also publishes their results to the thread that completes the
+         * last.
+         */
+        private final AtomicInteger open = new AtomicInteger();
+
+        Request(List<OrderedMessage> sends, int queues, OutcomeListener outcomes) {
+            this.sends = sends;
+            this.queues = queues;
+            this.outcomes = outcomes;
+            Map<Integer, List<Message>> byQueue = new LinkedHashMap<>();
+            for (OrderedMessage send : sends) {
+                byQueue.computeIfAbsent(queueOf(send), first -> new ArrayList<>())
+                        .add(send.given);
+            }
+            long nowMillis = link.settings().clock().millis();
+            byQueue.forEach((queueId, messages) -> {
+                HeaderFields labels = new HeaderFields(
+                        queueId,
+                        producer,
+                        sequence.incrementAndGet(),
+                        nowMillis,
+                        MessageIds.seconds(nowMillis),
+                        idCounter.getAndAdd(messages.size()));
+                batches.put(queueId, new Batch(this, labels, messages));
+            });
+            open.set(batches.size());
+        }
+
+        private int queueOf(OrderedMessage send) {
+            return MessageGroupPartitioner.queueOf(send.groupHash, queues);
+        }
+
+        void batchIsOver() {
+            if (open.decrementAndGet() == 0) {
+                for (OrderedMessage send : sends) {
+                    Objects.requireNonNull(batches.get(queueOf(send))).reportNext(send, outcomes);
+                }
+                outcomes.completed();
+            }
+        }
+    }
+
+    /** The broker looks for a duplicate before it checks that the message groups belong to the queue. */
+    private static boolean isNeverStored(CallFailure failure) {
+        return failure.isRejection()
+                && (!failure.mayHaveTakenEffect() || failure.code() == Code.ILLEGAL_MESSAGE_GROUP_VALUE);
+    }
+
+    private final class Batch implements ProduceStreams.BatchCallback {
+
+        private final Request request;
+        private final HeaderFields labels;
+        private final List<Message> messages;
+        private long baseOffset;
+        private Optional<CallFailure> failure = Optional.empty();
+        private int reported;
+
+        Batch(Request request, HeaderFields labels, List<Message> messages) {
+            this.request = request;
+            this.labels = labels;
+            this.messages = messages;
+        }
+
+        CompactBatchBuilder.SealedBatch seal() {
+            int bodiesBytes = 0;
+            for (Message message : messages) {
+                bodiesBytes += message.body().remaining();
+            }
+            CompactBatchBuilder batch = new CompactBatchBuilder(new byte[bodiesBytes], HostName.LOCAL);
+            for (Message message : messages) {
+                batch.add(message.body(), message.tag(), message.keys(), message.properties(), message.messageGroup());
+            }
+            return batch.seal(labels, codec);
+        }
+
+        @Override
+        public void stored(long offset, int topicId, boolean untouched) {
+            baseOffset = offset;
+            request.batchIsOver();
+        }
+
+        @Override
+        public void failed(CallFailure why) {
+            failure = Optional.of(why);
+            request.batchIsOver();
+        }
+
+        void reportNext(OrderedMessage send, OutcomeListener outcomes) {
+            int ordinal = reported++;
+            if (failure.isEmpty()) {
+                MessageId id = new MessageId(producer, labels.idSeconds(), labels.idCounter() + ordinal);
+                outcomes.stored(send, id, baseOffset + ordinal);
+            } else if (isNeverStored(failure.get())) {
+                outcomes.rejected(send, failure.get());
+            } else {
+                send.maybeStored |= failure.get().mayHaveTakenEffect();
+                outcomes.failed(send, failure.get());
+            }
+        }
+    }
+}

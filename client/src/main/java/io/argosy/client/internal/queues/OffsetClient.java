@@ -1,0 +1,110 @@
+package io.argosy.client.internal.queues;
+
+import io.argosy.client.QueueRef;
+import io.argosy.client.internal.ClientIdentity;
+import io.argosy.client.internal.ClusterLink;
+import io.argosy.client.internal.RequestTarget;
+import io.argosy.client.internal.ResponseCallback;
+import io.argosy.client.internal.RouteQueue;
+import io.argosy.client.internal.StatusCodes;
+import io.argosy.proto.v2.GetOffsetRequest;
+import io.argosy.proto.v2.GetOffsetResponse;
+import io.argosy.proto.v2.MessageQueue;
+import io.argosy.proto.v2.MessagingServiceGrpc;
+import io.argosy.proto.v2.QueryOffsetPolicy;
+import io.argosy.proto.v2.QueryOffsetRequest;
+import io.argosy.proto.v2.QueryOffsetResponse;
+import io.argosy.proto.v2.UpdateOffsetRequest;
+import io.argosy.proto.v2.UpdateOffsetResponse;
+import io.argosy.wire.protocol.ProtoTimes;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+
+/** The RPCs that commit and read a consumer group's offsets, and look up the offsets of a queue. Thread-safe. */
+public final class OffsetClient {
+
+    private final ClusterLink link;
+    private final ClientIdentity identity;
+    private final String group;
+
+    public OffsetClient(ClusterLink link, ClientIdentity identity, String group) {
+        this.link = link;
+        this.identity = identity;
+        this.group = group;
+    }
+
+    /** Returns the timeout of an offset request, which allows attempts on several servers. */
+    public Duration defaultTimeout() {
+        return link.settings().requestTimeout().multipliedBy(3);
+    }
+
+    public CompletableFuture<UpdateOffsetResponse> commit(QueueRef queue, long offset, Duration timeout) {
+        return link.request(
+                new RequestTarget.Group(queue.group()),
+                MessagingServiceGrpc.getUpdateOffsetMethod(),
+                UpdateOffsetRequest.newBuilder()
+                        .setGroup(RouteQueue.resource(identity.namespace(), group))
+                        .setMessageQueue(proto(queue))
+                        .setOffset(offset)
+                        .build(),
+                identity,
+                "committing offset " + offset + " of " + queue,
+                timeout,
+                UpdateOffsetResponse::getStatus);
+    }
+
+    /** Returns the committed offset, or empty if the consumer group has never committed one. */
+    public CompletableFuture<OptionalLong> committed(QueueRef queue) {
+        CompletableFuture<GetOffsetResponse> answer = new CompletableFuture<>();
+        String what = "reading the committed offset of " + queue;
+        link.call(
+                new RequestTarget.Group(queue.group()),
+                MessagingServiceGrpc.getGetOffsetMethod(),
+                GetOffsetRequest.newBuilder()
+                        .setGroup(RouteQueue.resource(identity.namespace(), group))
+                        .setMessageQueue(proto(queue))
+                        .build(),
+                identity,
+                what,
+                link.nanoTime() + defaultTimeout().toNanos(),
+                GetOffsetResponse::getStatus,
+                ResponseCallback.of(answer::complete, answer::completeExceptionally));
+        return answer.thenApply(offset -> switch (offset.getStatus().getCode()) {
+            case OK -> OptionalLong.of(offset.getOffset());
+            case OFFSET_NOT_FOUND, CONSUMER_GROUP_NOT_FOUND, NOT_FOUND -> OptionalLong.empty();
+            default -> throw StatusCodes.failure(offset.getStatus(), what);
+        });
+    }
+
+    /** Looks up an offset of the queue. The time is used only with the TIMESTAMP policy. */
+    public CompletableFuture<Long> query(QueueRef queue, QueryOffsetPolicy policy, Instant time) {
+        QueryOffsetRequest.Builder request =
+                QueryOffsetRequest.newBuilder().setMessageQueue(proto(queue)).setQueryOffsetPolicy(policy);
+        if (policy == QueryOffsetPolicy.TIMESTAMP) {
+            request.setTimestamp(ProtoTimes.toProto(time));
+        }
+        return link.request(
+                        new RequestTarget.Group(queue.group()),
+                        MessagingServiceGrpc.getQueryOffsetMethod(),
+                        request.build(),
+                        identity,
+                        "looking up an offset of " + queue,
+                        defaultTimeout(),
+                        QueryOffsetResponse::getStatus)
+                .thenApply(QueryOffsetResponse::getOffset);
+    }
+
+    /** Returns the offset at which to resume: the committed offset, or the oldest retained one if that is higher. */
+    public CompletableFuture<Long> next(QueueRef queue) {
+        return committed(queue)
+                .thenCombine(
+                        query(queue, QueryOffsetPolicy.BEGINNING, Instant.EPOCH),
+                        (committed, beginning) -> Math.max(committed.orElse(beginning), beginning));
+    }
+
+    private MessageQueue proto(QueueRef queue) {
+        return RouteQueue.toProto(identity.namespace(), queue.topic(), queue.group(), queue.queueId());
+    }
+}

@@ -1,0 +1,287 @@
+package io.argosy.client.internal.queues;
+
+import io.argosy.client.QueueRef;
+import io.argosy.client.QueuesChanged;
+import io.argosy.client.ReceivedMessage;
+import io.argosy.client.internal.CallFailure;
+import io.argosy.client.internal.CallbackScope;
+import io.argosy.client.internal.ClientIdentity;
+import io.argosy.client.internal.ClusterLink;
+import io.argosy.client.internal.TopicRoute;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The subscriptions of a pull consumer, with one {@link QueueAssignment} per topic and broker group. Thread-safe, but only
+ * one thread may poll.
+ */
+@SuppressWarnings("FutureReturnValueIgnored") // whenComplete handles both outcomes.
+public final class TopicSubscriptions {
+
+    private static final Logger log = LoggerFactory.getLogger(TopicSubscriptions.class);
+
+    /** The maximum time between polls, so that a stalled application cannot keep its queues forever. */
+    static final Duration POLL_PAUSE_MAX = Duration.ofMinutes(5);
+
+    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(3);
+
+    private record AssignmentKey(String topic, String brokerGroup) {}
+
+    private final ClusterLink link;
+    private final ClientIdentity identity;
+    private final QueueAssignment.Member member;
+    private final OffsetClient offsets;
+    private final QueuesChanged listener;
+    private final QueueReader reader;
+    private final Consumer<String> joined;
+    private final Consumer<TopicRoute> routes = this::follow;
+
+    private final Set<String> topics = ConcurrentHashMap.newKeySet();
+    private final Map<AssignmentKey, QueueAssignment> claims = new ConcurrentHashMap<>();
+    /** The first offset per queue of the last poll's messages, which are not yet known to be processed. */
+    private final Map<QueueRef, Long> unfinished = new ConcurrentHashMap<>();
+
+    private final AtomicBoolean changed = new AtomicBoolean();
+    private volatile boolean polling;
+    private volatile long polledNanos;
+
+    /**
+     * Creates an empty set of subscriptions.
+     *
+     * @param joined called with each broker group that may assign queues to this consumer
+     */
+    public TopicSubscriptions(
+            ClusterLink link,
+            ClientIdentity identity,
+            QueueAssignment.Member member,
+            OffsetClient offsets,
+            QueuesChanged listener,
+            QueueReader reader,
+            Consumer<String> joined) {
+        this.link = link;
+        this.identity = identity;
+        this.member = member;
+        this.offsets = offsets;
+        this.listener = listener;
+        this.reader = reader;
+        this.joined = joined;
+        this.polledNanos = link.nanoTime();
+        link.onRoute(routes);
+    }
+
+    public Set<String> topics() {
+        return topics;
+    }
+
+    /** Throws an {@link IllegalStateException} if the topic is subscribed, so that the cluster assigns its queues. */
+    public void requireUnsubscribed(String topic) {
+        if (topics.contains(topic)) {
+            throw new IllegalStateException("topic " + topic + " is subscribed: the cluster assigns its queues");
+        }
+    }
+
+    /**
+     * Subscribes to a topic. Fails if it is unknown or a server rejects; unreachable broker groups are joined later.
+     */
+    public CompletableFuture<Void> subscribe(String topic) {
+        if (!topics.add(topic)) {
+            return CompletableFuture.allOf();
+        }
+        polledNanos = link.nanoTime();
+        CompletableFuture<Void> subscribed = link.route(topic, link.settings().requestTimeout())
+                .thenCompose(route -> CompletableFuture.allOf(
+                        claim(route).stream().map(QueueAssignment::begin).toArray(CompletableFuture<?>[]::new)));
+        return subscribed.whenComplete((done, failure) -> {
+            if (failure != null) {
+                // The application has not been notified of any queue yet.
+                drop(topic).forEach(claim -> claim.leave(false));
+            }
+        });
+    }
+
+    /** Creates and returns the assignments for the route's broker groups that have none yet. */
+    private List<QueueAssignment> claim(TopicRoute route) {
+        List<QueueAssignment> added = new ArrayList<>();
+        for (String brokerGroup : route.groups()) {
+            QueueAssignment claim = new QueueAssignment(
+                    link, identity, member, route.topic(), brokerGroup, offsets, new ReaderAdapter());
+            if (claims.putIfAbsent(new AssignmentKey(route.topic(), brokerGroup), claim) == null) {
+                joined.accept(brokerGroup);
+                added.add(claim);
+            }
+        }
+        return added;
+    }
+
+    /** Joins the broker groups in which a subscribed topic has gained queues. */
+    private void follow(TopicRoute route) {
+        boolean begun = claims.keySet().stream().anyMatch(place -> place.topic.equals(route.topic()));
+        if (begun && topics.contains(route.topic())) {
+            claim(route)
+                    .forEach(claim -> claim.begin().whenComplete((done, failure) -> {
+                        if (failure != null) {
+                            log.warn(
+                                    "topic {} is not shared everywhere reason={}", route.topic(), failure.getMessage());
+                        }
+                    }));
+        }
+    }
+
+    // --- Called on the polling thread.
+
+    /** Starts a poll. The messages that earlier polls returned now count as processed. */
+    public void pollBegins() {
+        unfinished.clear();
+        polling = true;
+        claims.values().forEach(QueueAssignment::checkLease);
+    }
+
+    /** Records the messages that the application is about to process. */
+    public void returned(List<ReceivedMessage> messages) {
+        if (!topics.isEmpty()) {
+            messages.forEach(message -> unfinished.putIfAbsent(message.queue(), message.queueOffset()));
+        }
+    }
+
+    /** Records that the application has committed all polled messages. */
+    public void committed() {
+        unfinished.clear();
+    }
+
+    public void pollEnds() {
+        polledNanos = link.nanoTime();
+        polling = false;
+    }
+
+    /** Returns whether {@link #rebalance} has work to do. */
+    public boolean hasChanged() {
+        return changed.get();
+    }
+
+    /**
+     * Calls the rebalance listener and releases the revoked queues. Must not be called with the consumer's lock held.
+     *
+     * @throws CallFailure if a server rejected the assignment request
+     */
+    public void rebalance() {
+        if (!changed.getAndSet(false)) {
+            return;
+        }
+        Collection<QueueAssignment> all = claims.values();
+        boolean finished = false;
+        try {
+            notifyRevoked(all);
+            finished = true;
+        } finally {
+            for (QueueAssignment claim : all) {
+                claim.releaseRevoked(finished);
+            }
+            if (!finished) {
+                changed.set(true); // The remaining changes must still be reported.
+            }
+        }
+        Set<QueueRef> arrived = new HashSet<>();
+        all.forEach(claim -> arrived.addAll(claim.takeAssigned()));
+        if (!arrived.isEmpty()) {
+            listener.assigned(Set.copyOf(arrived));
+        }
+        for (QueueAssignment claim : all) {
+            Optional<CallFailure> problem = claim.problem();
+            if (problem.isPresent()) {
+                changed.set(true); // Other assignments may have failed too.
+                throw problem.get();
+            }
+        }
+    }
+
+    private void notifyRevoked(Collection<QueueAssignment> from) {
+        Set<QueueRef> leaving = new HashSet<>();
+        from.forEach(claim -> leaving.addAll(claim.takeRevoked()));
+        if (!leaving.isEmpty()) {
+            listener.revoked(Set.copyOf(leaving));
+        }
+    }
+
+    public void unsubscribe(String topic) {
+        leave(drop(topic));
+    }
+
+    public void close() {
+        link.removeRouteListener(routes);
+        List<QueueAssignment> all = new ArrayList<>();
+        List.copyOf(topics).forEach(topic -> all.addAll(drop(topic)));
+        leave(all);
+    }
+
+    /** Removes the topic, and returns its assignments, which stay active until they have left the group. */
+    private List<QueueAssignment> drop(String topic) {
+        topics.remove(topic);
+        List<QueueAssignment> dropped = new ArrayList<>();
+        claims.forEach((place, claim) -> {
+            if (place.topic.equals(topic) && claims.remove(place, claim)) {
+                dropped.add(claim);
+            }
+        });
+        return dropped;
+    }
+
+    private void leave(List<QueueAssignment> going) {
+        if (going.isEmpty()) {
+            return;
+        }
+        going.forEach(QueueAssignment::startLeaving);
+        boolean finished = false;
+        try {
+            notifyRevoked(going);
+            finished = true;
+        } finally {
+            boolean read = finished;
+            CompletableFuture<?>[] left =
+                    going.stream().map(claim -> claim.leave(read)).toArray(CompletableFuture<?>[]::new);
+            if (!CallbackScope.awaitEnd(CompletableFuture.allOf(left), CLOSE_TIMEOUT)) {
+                log.warn(
+                        "the leave request did not reach the cluster in time, so queues are reassigned later member={}",
+                        member.member());
+            }
+        }
+    }
+
+    private final class ReaderAdapter implements QueueAssignment.AssignmentOwner {
+
+        @Override
+        public void begin(QueueRef queue, long offset) {
+            reader.begin(queue, offset);
+        }
+
+        @Override
+        public OptionalLong end(QueueRef queue) {
+            OptionalLong end = reader.end(queue);
+            Long first = unfinished.get(queue);
+            return first == null || end.isEmpty() ? end : OptionalLong.of(Math.min(first, end.getAsLong()));
+        }
+
+        @Override
+        public void changed() {
+            changed.set(true);
+            reader.wake();
+        }
+
+        @Override
+        public boolean isPolled() {
+            return polling || link.nanoTime() - polledNanos < POLL_PAUSE_MAX.toNanos();
+        }
+    }
+}

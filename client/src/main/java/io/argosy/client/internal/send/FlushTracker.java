@@ -1,0 +1,33 @@
+package io.argosy.client.internal.send;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/** Counts the unfinished sends accepted between two flushes, so that a flush can wait for them. Thread-safe. */
+public final class FlushTracker {
+
+    /** The number of unfinished sends, plus one until {@link #complete} is called. */
+    private final AtomicInteger open = new AtomicInteger(1);
+
+    private final CompletableFuture<Void> done = new CompletableFuture<>();
+
+    /** Counts a new send. Must be called before {@link #complete}. */
+    void began() {
+        open.incrementAndGet();
+    }
+
+    void ended() {
+        if (open.decrementAndGet() == 0) {
+            done.complete(null);
+        }
+    }
+
+    /** Declares that no more sends will be added. */
+    void complete() {
+        ended();
+    }
+
+    CompletableFuture<Void> done() {
+        return done;
+    }
+}

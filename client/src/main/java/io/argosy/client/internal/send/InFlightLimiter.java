@@ -1,0 +1,120 @@
+package io.argosy.client.internal.send;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.locks.ReentrantLock;
+
+/**
+ * Limits one producer's requests in flight, and serves its senders round-robin. Each sender may always have one request
+ * in flight, even above the limit. Otherwise, requests that are being retried against a failed broker group would
+ * occupy all slots and block the other senders.
+ *
+ * <p>One lock guards this object and the state of all senders. It is held only for a few list operations; network calls
+ * and user code run outside it.
+ */
+public final class InFlightLimiter {
+
+    /** A request that is sent after the lock is released. */
+    public interface Request {
+
+        long sizeBytes();
+
+        void send();
+    }
+
+    /** A sender that builds requests. Its methods are called only with the lock held. */
+    public interface RequestSource {
+
+        boolean hasReady();
+
+        /** Builds the next request. May be called only if {@link #hasReady} is true. */
+        Request next();
+    }
+
+    /** A source, with its number of requests in flight. */
+    private static final class SourceState {
+        private final RequestSource source;
+        private int requests;
+
+        SourceState(RequestSource source) {
+            this.source = source;
+        }
+    }
+
+    private final ReentrantLock lock = new ReentrantLock();
+
+    private final int requestsMax;
+    private final long bytesMax;
+    private final List<SourceState> gates = new ArrayList<>(2);
+    private int turn;
+    private int requests;
+    private long bytes;
+
+    public InFlightLimiter(int requestsMax, long bytesMax) {
+        this.requestsMax = requestsMax;
+        this.bytesMax = bytesMax;
+    }
+
+    public ReentrantLock lock() {
+        return lock;
+    }
+
+    public void join(RequestSource source) {
+        lock.lock();
+        try {
+            gates.add(new SourceState(source));
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Returns the requests of all sources that may be sent now. Called with the lock held. */
+    public List<Request> takeReady() {
+        List<Request> leaving = List.of();
+        while (turnToReady()) {
+            SourceState gate = gates.get(turn);
+            Request next = gate.source.next();
+            gate.requests++;
+            turn = (turn + 1) % gates.size();
+            requests++;
+            bytes += next.sizeBytes();
+            if (leaving.isEmpty()) {
+                leaving = new ArrayList<>(2);
+            }
+            leaving.add(next);
+        }
+        return leaving;
+    }
+
+    private boolean turnToReady() {
+        for (int i = 0; i < gates.size(); i++) {
+            SourceState gate = gates.get(turn);
+            boolean hasRoom = (requests < requestsMax && bytes < bytesMax) || gate.requests == 0;
+            if (hasRoom && gate.source.hasReady()) {
+                return true;
+            }
+            turn = (turn + 1) % gates.size();
+        }
+        return false;
+    }
+
+    /** Sends the requests. Must be called without the lock. */
+    public static void sendAll(List<Request> requests) {
+        requests.forEach(Request::send);
+    }
+
+    /** Releases the bytes of a completed part of a request. Called with the lock held. */
+    public void releaseBytes(long partBytes) {
+        bytes -= partBytes;
+    }
+
+    /** Releases a request's slot once all its parts have completed. Called with the lock held. */
+    public void releaseRequest(RequestSource source) {
+        requests--;
+        for (SourceState gate : gates) {
+            if (gate.source == source) {
+                gate.requests--;
+            }
+        }
+    }
+}

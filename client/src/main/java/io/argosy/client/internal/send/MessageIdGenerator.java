@@ -1,0 +1,27 @@
+package io.argosy.client.internal.send;
+
+import io.argosy.wire.batch.MessageIds;
+import java.time.Instant;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/** Generates the IDs of a producer's unbatched messages, by which the cluster deduplicates retries. */
+public final class MessageIdGenerator {
+
+    private final long producer;
+    private final AtomicInteger counter;
+
+    /**
+     * Creates a generator.
+     *
+     * @param producer the prefix of the IDs, which no other generator may use
+     * @param first the initial value of the counter
+     */
+    public MessageIdGenerator(long producer, int first) {
+        this.producer = producer;
+        this.counter = new AtomicInteger(first);
+    }
+
+    public MessageId next(Instant now) {
+        return new MessageId(producer, MessageIds.seconds(now.toEpochMilli()), counter.getAndIncrement());
+    }
+}

@@ -1,0 +1,29 @@
+package io.argosy.client.internal.send;
+
+import io.argosy.client.internal.CallFailure;
+import io.argosy.proto.v2.Code;
+import io.argosy.wire.name.ShellQuoting;
+
+/** Creates the failures for a message whose topic has no writable queue, or lacks the requested one. */
+public final class MissingQueueErrors {
+
+    private MissingQueueErrors() {}
+
+    public static CallFailure any(String topic) {
+        return refused(
+                Code.FORBIDDEN,
+                "topic " + topic + " has no writable queue; see 'argosy topic describe " + ShellQuoting.quoteLast(topic)
+                        + "'");
+    }
+
+    public static CallFailure at(int index, String topic, int queues) {
+        return refused(
+                Code.BAD_REQUEST,
+                "topic " + topic + " has " + queues + " queues as far as the name servers know, there is no queue "
+                        + index + "; if it was created just now, try again");
+    }
+
+    private static CallFailure refused(Code code, String message) {
+        return new CallFailure(CallFailure.Kind.REFUSED, code.getNumber(), message);
+    }
+}

@@ -1,0 +1,40 @@
+package io.argosy.client.internal.send;
+
+import io.argosy.client.Message;
+import io.argosy.client.QueueRef;
+import io.argosy.client.internal.RouteQueue;
+import java.nio.charset.StandardCharsets;
+import java.util.OptionalInt;
+import java.util.zip.CRC32;
+
+/**
+ * Maps a partition key to a queue: the CRC-32 of its UTF-8 bytes, modulo the queue count. Clients in every language use
+ * this function.
+ */
+public final class Partitioner {
+
+    private Partitioner() {}
+
+    /** Returns the queue index that the message requires, by index or by key, or empty if it may go to any queue. */
+    public static OptionalInt of(Message message, int queues) {
+        return message.partitionKey().isPresent() && message.queueIndex().isEmpty()
+                ? OptionalInt.of(of(message.partitionKey().get(), queues))
+                : message.queueIndex();
+    }
+
+    /** Returns whether the message may go to any queue. */
+    public static boolean isAny(Message message) {
+        return message.partitionKey().isEmpty() && message.queueIndex().isEmpty();
+    }
+
+    public static int of(String key, int queues) {
+        CRC32 crc = new CRC32();
+        crc.update(key.getBytes(StandardCharsets.UTF_8));
+        return (int) (crc.getValue() % queues);
+    }
+
+    /** Returns the public identifier of a queue of a route. */
+    public static QueueRef ref(RouteQueue queue) {
+        return new QueueRef(queue.topic(), queue.group(), queue.queueId());
+    }
+}

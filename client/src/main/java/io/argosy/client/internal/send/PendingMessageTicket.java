@@ -1,0 +1,10 @@
+package io.argosy.client.internal.send;
+
+import io.argosy.wire.batch.CompactBatch;
+
+/**
+ * Identifies, within its broker group, a delayed or transactional message that was sent in a compact batch.
+ *
+ * @param dueMillis the delivery time, or {@link CompactBatch#HALF} for a transactional message
+ */
+public record PendingMessageTicket(int topicId, long number, long dueMillis) {}

@@ -1,0 +1,26 @@
+package io.argosy.client.internal.send;
+
+import java.util.ArrayDeque;
+import java.util.Deque;
+
+/** A FIFO queue of pending sends with at most one request in flight. Guarded by the lock of {@link InFlightLimiter}. */
+public class SendLane<M> {
+
+    public enum State {
+        /** No request is in flight or ready. In an ordered lane, messages may be waiting for a timer. */
+        IDLE,
+        /** Messages are waiting for the linger time, so that a larger batch can form. */
+        LINGERING,
+        /** Messages are ready, and wait for a free in-flight slot. */
+        READY,
+        /** A request is in flight. The next one waits for it to complete, which preserves the order. */
+        IN_FLIGHT
+    }
+
+    public final Deque<M> waiting = new ArrayDeque<>();
+    public State state = State.IDLE;
+
+    public final boolean isBusy() {
+        return state == State.READY || state == State.IN_FLIGHT;
+    }
+}

@@ -1,0 +1,27 @@
+package io.argosy.client.internal;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grpc.Status;
+import javax.net.ssl.SSLException;
+import org.junit.jupiter.api.Test;
+
+class ErrorExplanationsTest {
+
+    private static String explained(String problem) {
+        return ErrorExplanations.transport(
+                HostPort.parse("broker-1:8081"), Status.UNAVAILABLE.withCause(new SSLException(problem)), true, true);
+    }
+
+    @Test
+    void aWrongKeyOfTheClientIsNotBlamedOnTheServer() {
+        assertThat(explained("failed to set certificate and key: X509 certificate routines:KEY_VALUES_MISMATCH"))
+                .isEqualTo("the key that this client was given does not belong to its certificate");
+    }
+
+    @Test
+    void aServerThatIsNotTrustedIsNamed() {
+        assertThat(explained("unable to find valid certification path to requested target"))
+                .startsWith("the certificate of broker-1:8081 is not trusted");
+    }
+}

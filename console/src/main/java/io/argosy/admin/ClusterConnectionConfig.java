@@ -1,0 +1,147 @@
+package io.argosy.admin;
+
+import io.argosy.client.ArgosyClient;
+import io.argosy.client.internal.ClientSettings;
+import io.argosy.client.internal.HostPort;
+import io.argosy.wire.tls.PeerFiles;
+import io.argosy.wire.tls.PemFiles;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/**
+ * The address of a cluster and the credentials for it. Opens the clients that admin operations use.
+ *
+ * @param profile the CLI profile that supplied these values, for error messages
+ * @param namespace the namespace of clients that send and receive messages
+ * @param secretFile the file with the cluster secret, which takes precedence over the user for admin requests
+ * @param user reads the user's credential each time a client is opened
+ */
+public record ClusterConnectionConfig(
+        String endpoints,
+        Optional<String> profile,
+        String namespace,
+        Duration timeout,
+        Optional<Path> secretFile,
+        Supplier<Optional<UserCredential>> user,
+        Tls tls,
+        RetryListener listener) {
+
+    public static final Duration TIMEOUT_DEFAULT = Duration.ofSeconds(10);
+
+    private static final Duration ATTEMPT_MAX = Duration.ofSeconds(3);
+
+    /**
+     * The TLS settings for connections to the cluster.
+     *
+     * @param problem why these settings are invalid; empty if they are valid
+     */
+    public record Tls(
+            boolean on,
+            boolean insecure,
+            Optional<Path> authority,
+            Optional<PemFiles> certificate,
+            Optional<String> problem) {}
+
+    /** Receives connection and retry events, so that the CLI can explain a long wait. */
+    public interface RetryListener {
+        RetryListener NONE = new RetryListener() {};
+
+        default void connecting() {}
+
+        default void retrying(String problem) {}
+    }
+
+    /** Returns access with the cluster secret and without TLS, as a local cluster accepts it. */
+    public static ClusterConnectionConfig local(String endpoints, Path secretFile) {
+        Tls off = new Tls(false, false, Optional.empty(), Optional.empty(), Optional.empty());
+        return new ClusterConnectionConfig(
+                endpoints,
+                Optional.empty(),
+                "",
+                TIMEOUT_DEFAULT,
+                Optional.of(secretFile),
+                Optional::empty,
+                off,
+                RetryListener.NONE);
+    }
+
+    /** Returns the same access for a server, which prints no progress and whose users do not know the profile. */
+    public ClusterConnectionConfig unattended() {
+        return new ClusterConnectionConfig(
+                endpoints, Optional.empty(), namespace, timeout, secretFile, user, tls, RetryListener.NONE);
+    }
+
+    /** Returns the same access for a user, without the cluster secret. */
+    public ClusterConnectionConfig as(UserCredential credential) {
+        return new ClusterConnectionConfig(
+                endpoints, profile, namespace, timeout, Optional.empty(), () -> Optional.of(credential), tls, listener);
+    }
+
+    /** Whether there are credentials for admin requests. */
+    public boolean isOperator() {
+        return secretFile.isPresent() || user.get().isPresent();
+    }
+
+    public AdminClient admin() {
+        return AdminClient.open(this, timeout);
+    }
+
+    public RetryingClusterClient client() {
+        return client(timeout);
+    }
+
+    /**
+     * Opens a client for sending, receiving and route queries.
+     *
+     * @param patience how long to wait for a cluster that accepts connections, if that is longer than the timeout
+     */
+    public RetryingClusterClient client(Duration patience) {
+        CommandFailure.usageIf(tls.problem);
+        try {
+            ArgosyClient.Builder builder = ArgosyClient.builder()
+                    .endpoints(endpoints)
+                    .namespace(namespace)
+                    .tls(tls.on)
+                    .requestTimeout(attempt());
+            user.get().ifPresent(credential -> builder.accessKey(credential.user(), credential.secret()));
+            if (tls.insecure) {
+                builder.tlsToAnybody();
+            }
+            tls.authority.ifPresent(builder::trustedCertificates);
+            tls.certificate.ifPresent(files -> builder.certificate(files.certificateChain(), files.key()));
+            ArgosyClient client = builder.build();
+            listener.connecting();
+            return new RetryingClusterClient(client, this, patience);
+        } catch (IllegalArgumentException e) {
+            throw CommandFailure.usage(
+                    e.getMessage() == null ? "invalid --endpoints: use HOST:PORT[,...]" : e.getMessage());
+        }
+    }
+
+    /** Returns the files for an admin port that requires a client certificate; empty unless all of them are set. */
+    public Optional<PeerFiles> peerFiles() {
+        return tls.certificate.flatMap(own -> tls.authority.map(authority -> new PeerFiles(own, authority)));
+    }
+
+    /** Returns the settings for a user's admin requests, which go to the client ports. */
+    ClientSettings clientSettings() {
+        CommandFailure.usageIf(tls.problem);
+        return new ClientSettings(
+                HostPort.parseList(endpoints),
+                "",
+                user.get().map(own -> new ClientSettings.AccessKey(own.user(), own.secret())),
+                tls.on,
+                tls.authority,
+                tls.insecure,
+                tls.certificate,
+                attempt(),
+                InstantSource.system());
+    }
+
+    private Duration attempt() {
+        return timeout.compareTo(ATTEMPT_MAX) < 0 ? timeout : ATTEMPT_MAX;
+    }
+}

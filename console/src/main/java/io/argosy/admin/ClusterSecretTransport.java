@@ -1,0 +1,133 @@
+package io.argosy.admin;
+
+import io.argosy.client.ClusterDescription.Replica;
+import io.argosy.proto.v1.AdminGrpc.AdminBlockingStub;
+import io.argosy.wire.auth.ClusterSecret;
+import io.argosy.wire.auth.PeerCredentials;
+import io.argosy.wire.auth.PeerProver;
+import io.argosy.wire.name.HostPortFormat;
+import io.argosy.wire.tls.PeerCertificateError;
+import io.argosy.wire.tls.PeerFiles;
+import io.argosy.wire.tls.TlsUse;
+import io.grpc.ManagedChannel;
+import io.grpc.Status;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.security.GeneralSecurityException;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/** Connects to the admin ports of replicas, and authenticates with the cluster secret. */
+public final class ClusterSecretTransport implements AdminTransport {
+
+    private static final int ANSWER_BYTES_MAX = 64 << 20;
+
+    private final PeerProver prover;
+    private final Duration timeout;
+
+    /**
+     * Creates the transport.
+     *
+     * @param files the client certificate and CA, for servers that require a certificate
+     */
+    public ClusterSecretTransport(ClusterSecret secret, Optional<PeerFiles> files, Duration timeout) {
+        SecureRandom random = new SecureRandom();
+        try {
+            this.prover = new PeerProver(
+                    PeerCredentials.of(secret, files, TlsUse.PREFERRED, random), "admin", random, timeout);
+        } catch (IOException | GeneralSecurityException e) {
+            throw CommandFailure.usage(
+                    "cannot load the files given with --tls-certificate, --tls-key and --tls-ca: " + e.getMessage());
+        }
+        this.timeout = timeout;
+    }
+
+    @Override
+    public String address(Replica replica) {
+        return replica.adminAddress();
+    }
+
+    /** Connects with the full timeout. */
+    public ManagedChannel connect(String address) {
+        return connect(address, timeout);
+    }
+
+    @Override
+    public ManagedChannel connect(String address, Duration time) {
+        InetSocketAddress target;
+        try {
+            target = HostPortFormat.unresolved(address);
+        } catch (IllegalArgumentException e) {
+            throw CommandFailure.usage("the admin address '" + address + "' is not valid; use HOST:PORT");
+        }
+        ManagedChannel channel = prover.connect(target, ANSWER_BYTES_MAX);
+        try {
+            prover.prove(channel).get(time.toNanos(), TimeUnit.NANOSECONDS);
+            return channel;
+        } catch (ExecutionException e) {
+            channel.shutdownNow();
+            throw toFailure(address, Status.fromThrowable(e));
+        } catch (TimeoutException e) {
+            channel.shutdownNow();
+            throw toFailure(address, Status.DEADLINE_EXCEEDED);
+        } catch (InterruptedException e) {
+            channel.shutdownNow();
+            throw CommandFailure.interrupted();
+        }
+    }
+
+    @Override
+    public AdminBlockingStub prepare(AdminBlockingStub stub) {
+        return stub; // The connection itself is authenticated.
+    }
+
+    /**
+     * Converts a gRPC error. The server has accepted the secret, so UNIMPLEMENTED means an older broker and not a wrong
+     * port.
+     */
+    @Override
+    public CommandFailure explain(String address, Status status) {
+        return status.getCode() == Status.Code.UNIMPLEMENTED
+                ? CommandFailure.unsupported("the broker at " + address
+                        + " runs an older version that does not support this command; upgrade it")
+                : toFailure(address, status);
+    }
+
+    private static CommandFailure toFailure(String address, Status status) {
+        Optional<String> certificate = PeerCertificateError.problem(AdminTransport.reason(status));
+        if (certificate.isPresent()) {
+            return CommandFailure.unreachable("the certificate of " + address + " is not trusted: " + certificate.get()
+                    + ". The certificate must be valid for this address and signed by the CA in --tls-ca");
+        }
+        return switch (status.getCode()) {
+            case UNAUTHENTICATED, PERMISSION_DENIED ->
+                CommandFailure.rejected("the admin port " + address
+                        + " does not accept the cluster secret; pass the same secret file that the servers'"
+                        + " 'secretFile' setting names");
+            case UNIMPLEMENTED ->
+                CommandFailure.unreachable(address
+                        + " is not an admin port, or it requires a client certificate. Specify a broker's admin port"
+                        + " (by default, its client port plus 2). If the port requires a certificate, pass"
+                        + " --tls-certificate, --tls-key and --tls-ca");
+            case DEADLINE_EXCEEDED ->
+                CommandFailure.noResponse("the admin port " + address
+                        + " did not respond in time; check that the broker is running, or use a longer --timeout");
+            case RESOURCE_EXHAUSTED ->
+                CommandFailure.noResponse(
+                        "the admin port " + address + " cannot serve the request: " + AdminTransport.reason(status));
+            default ->
+                CommandFailure.noResponse("the admin port " + address + " cannot be reached ("
+                        + AdminTransport.reason(status) + "); check that the broker is running");
+        };
+    }
+
+    /** Returns false, because misconfigured servers may have different secrets. */
+    @Override
+    public boolean isRejectionFinal() {
+        return false;
+    }
+}

@@ -1,0 +1,54 @@
+package io.argosy.admin;
+
+import io.argosy.client.ArgosyException;
+import io.argosy.wire.name.ShellQuoting;
+
+/**
+ * Builds the error for a "topic not found" response, distinguishing a missing topic from a cluster without broker
+ * groups.
+ */
+public final class MissingTopicErrors {
+
+    public static final int TOPIC_NOT_FOUND = 40402;
+
+    public static final String NO_GROUP = "no broker group is registered";
+    public static final String NEXT_STEP =
+            ". Start the brokers. If a broker is already running, request /readyz on its ops port (by"
+                    + " default, its client port plus 3) to see what the broker is waiting for";
+
+    private MissingTopicErrors() {}
+
+    /** Returns a helpful error for "topic not found", and any other failure unchanged. */
+    public static RuntimeException explain(ArgosyException failure, String topic, ClusterConnectionConfig access) {
+        if (failure.code() != TOPIC_NOT_FOUND) {
+            return failure;
+        }
+        requireGroups(access);
+        return CommandFailure.missing("there is no topic " + topic
+                + "; list the topics with 'argosy topic list', or create it with 'argosy topic create "
+                + ShellQuoting.quoteLast(topic) + "'");
+    }
+
+    /** Fails if no broker group is registered, because every topic appears to be missing then. */
+    public static void requireGroups(ClusterConnectionConfig access) {
+        if (!hasGroups(access)) {
+            throw CommandFailure.unreachable(noGroup(access.endpoints()));
+        }
+    }
+
+    private static boolean hasGroups(ClusterConnectionConfig access) {
+        try (RetryingClusterClient client = access.client()) {
+            return !client.describe().groups().isEmpty();
+        } catch (ArgosyException | CommandFailure e) {
+            return true; // The check failed, so keep the original "topic not found" error.
+        }
+    }
+
+    /**
+     * Returns the error text for a cluster without registered broker groups. A name server cannot tell whether a group
+     * was never created, is down or is restarting, so the text refers the user to the brokers.
+     */
+    static String noGroup(String endpoints) {
+        return NO_GROUP + " at " + endpoints + NEXT_STEP;
+    }
+}

@@ -1,0 +1,164 @@
+package io.argosy.admin;
+
+import io.argosy.admin.format.Durations;
+import io.argosy.client.ArgosyClient;
+import io.argosy.client.ArgosyException;
+import io.argosy.client.ClusterDescription;
+import io.argosy.client.Producer;
+import io.argosy.client.SimpleConsumer;
+import java.time.Duration;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** Wraps the Java client, and retries each request until it succeeds, fails permanently or reaches the timeout. */
+public final class RetryingClusterClient implements AutoCloseable {
+
+    private static final long PAUSE_NANOS = Duration.ofMillis(100).toNanos();
+    private static final Duration PROBE_TIMEOUT = Duration.ofMillis(500);
+
+    private final ArgosyClient client;
+    private final ClusterConnectionConfig access;
+    private final Duration patience;
+    private final long beganNanos = System.nanoTime();
+    private volatile boolean answered;
+
+    /**
+     * Wraps a client.
+     *
+     * @param patience how long to wait for a cluster that accepts connections, if that is longer than {@code --timeout}
+     */
+    RetryingClusterClient(ArgosyClient client, ClusterConnectionConfig access, Duration patience) {
+        this.client = client;
+        this.access = access;
+        this.patience = patience;
+    }
+
+    /**
+     * Runs the request with retries until the configured timeout.
+     *
+     * @throws ArgosyException if the request is rejected or times out
+     */
+    public <T> T ask(Function<ArgosyClient, T> question) {
+        return ask(access.timeout(), question);
+    }
+
+    /**
+     * Runs the request with retries on another thread. Interrupts it at the deadline, because the client's own timeouts
+     * may be longer.
+     *
+     * @param time how long to retry; if it equals {@code --timeout}, it is extended for a slow cluster that accepts
+     *     connections
+     * @throws ArgosyException the rejection, or the last error before the deadline
+     * @throws CommandFailure if there was no response at all
+     */
+    public <T> T ask(Duration time, Function<ArgosyClient, T> question) {
+        AtomicReference<@Nullable ArgosyException> last = new AtomicReference<>();
+        FutureTask<T> answer = new FutureTask<>(() -> retry(question, last));
+        Thread thread = new Thread(answer, "asks the cluster");
+        thread.setDaemon(true);
+        thread.start();
+        try {
+            try {
+                return answer.get(time.toNanos(), TimeUnit.NANOSECONDS);
+            } catch (TimeoutException e) {
+                boolean mayTakeLonger = time.equals(access.timeout());
+                Duration more = mayTakeLonger ? patience.minus(time) : Duration.ZERO;
+                if (more.compareTo(Duration.ZERO) <= 0 || !acceptsClients()) {
+                    throw e;
+                }
+                return answer.get(more.toNanos(), TimeUnit.NANOSECONDS);
+            }
+        } catch (TimeoutException e) {
+            ArgosyException why = last.get();
+            throw why != null ? why : noAnswer(time);
+        } catch (ExecutionException e) {
+            throw e.getCause() instanceof RuntimeException cause ? cause : new IllegalStateException(e.getCause());
+        } catch (InterruptedException e) {
+            throw CommandFailure.interrupted();
+        } finally {
+            answer.cancel(true);
+        }
+    }
+
+    private CommandFailure noAnswer(Duration time) {
+        String text = "the cluster did not respond within " + Durations.format(time);
+        return CommandFailure.unreachable(
+                EndpointProbe.explain(access, text, answered ? EndpointProbe.LEADERLESS : ""));
+    }
+
+    private <T> T retry(Function<ArgosyClient, T> question, AtomicReference<@Nullable ArgosyException> last) {
+        while (true) {
+            try {
+                T answer = question.apply(client);
+                answered = true;
+                return answer;
+            } catch (ArgosyException e) {
+                if (!e.retryable() || Thread.currentThread().isInterrupted()) {
+                    throw e;
+                }
+                last.set(e);
+            }
+            LockSupport.parkNanos(PAUSE_NANOS);
+        }
+    }
+
+    /**
+     * Returns whether each broker group has a replica that accepts connections. Replicas without a leader accept none.
+     */
+    private boolean acceptsClients() {
+        try {
+            return client.describeCluster(PROBE_TIMEOUT).groups().stream()
+                    .map(group -> group.replicas().stream()
+                            .map(ClusterDescription.Replica::clientAddress)
+                            .collect(Collectors.joining(",")))
+                    .allMatch(addresses -> EndpointProbe.problem(addresses).isEmpty());
+        } catch (ArgosyException e) {
+            return EndpointProbe.problem(access.endpoints()).isEmpty(); // The cluster may only be slow.
+        }
+    }
+
+    /** Runs the request once, for callers that have their own retry policy. */
+    public <T> T askOnce(Function<ArgosyClient, T> question) {
+        return question.apply(client);
+    }
+
+    public ClusterDescription describe() {
+        return describe(access.timeout());
+    }
+
+    public ClusterDescription describe(Duration time) {
+        try {
+            return ask(time, asked -> asked.describeCluster(time));
+        } catch (ArgosyException.NotReachable e) {
+            // Any server can describe the cluster, so a missing leader is not the cause.
+            throw CommandFailure.unreachable(EndpointProbe.explain(access, e.getMessage(), ""));
+        }
+    }
+
+    /**
+     * Returns a builder for a producer whose sends complete within {@code --timeout}. Time already spent without a
+     * response is deducted, up to half of the timeout.
+     */
+    public Producer.Builder producer() {
+        Duration half = access.timeout().dividedBy(2);
+        Duration left = access.timeout().minusNanos(System.nanoTime() - beganNanos);
+        Duration time = answered ? access.timeout() : left.compareTo(half) < 0 ? half : left;
+        return client.producer().deliveryTimeout(time).buffer(64L << 20, time);
+    }
+
+    public SimpleConsumer.Builder simpleConsumer(String group) {
+        return client.simpleConsumer(group);
+    }
+
+    @Override
+    public void close() {
+        client.close();
+    }
+}

@@ -1,0 +1,212 @@
+package io.argosy.admin;
+
+import io.argosy.admin.format.TimeArgumentParser;
+import io.argosy.client.ArgosyClient;
+import io.argosy.client.ArgosyException;
+import io.argosy.client.PullConsumer;
+import io.argosy.client.QueueRef;
+import io.argosy.client.ReceivedMessage;
+import io.argosy.client.internal.queues.TopicQueueTracker;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads the queues of a topic from a start position, each in order, without acknowledging messages or committing
+ * offsets.
+ *
+ * <p>Tags are filtered here instead of on the broker, so that the read position of each queue is always known.
+ */
+public final class TopicBrowser implements AutoCloseable {
+
+    /** The consumer group for browsing messages. The protocol requires one; this group never commits an offset. */
+    public static final String READER_GROUP = "argosy-cli-reader";
+
+    /** Selects the offset at which reading starts in a queue. */
+    public interface StartPosition {
+        long in(PullConsumer consumer, QueueRef queue);
+
+        /** Returns the offset below which messages are hidden. It may lie beyond the end of a short queue. */
+        default long firstOffset() {
+            return 0;
+        }
+    }
+
+    private final RetryingClusterClient client;
+    private final PullConsumer consumer;
+    private final Set<String> tags;
+    private final long firstOffset;
+    /** The end offset at the start of reading, for each queue that has not been read up to that offset. */
+    private final Map<QueueRef, Long> unfinished = new HashMap<>();
+
+    private final String topic;
+    /** Tracks queues that are added to the topic. Empty if only one queue is read. */
+    private final Optional<TopicQueueTracker> whole;
+
+    /**
+     * Starts reading.
+     *
+     * @param tags the tag expressions to match; empty for all messages
+     * @param queue the queue to read; null for all queues
+     */
+    public TopicBrowser(
+            RetryingClusterClient client,
+            String topic,
+            Set<String> tags,
+            StartPosition start,
+            @Nullable Integer queue) {
+        this.client = client;
+        this.topic = topic;
+        this.tags = parseTags(tags);
+        this.firstOffset = start.firstOffset();
+        List<QueueRef> all = client.ask(asked -> asked.queues(topic));
+        List<QueueRef> queues = all.stream()
+                .filter(each -> queue == null || each.queueId() == queue)
+                .toList();
+        if (queues.isEmpty()) {
+            int last = all.stream().mapToInt(QueueRef::queueId).max().orElse(0);
+            throw CommandFailure.usage("topic " + topic + " has no queue " + queue + "; it has "
+                    + (last == 0 ? "only queue 0" : "queues 0 to " + last));
+        }
+        this.consumer = client.ask(asked -> asked.pullConsumer(READER_GROUP).build());
+        this.whole = queue == null
+                ? Optional.of(new TopicQueueTracker(this::beginning, consumer::assign))
+                : Optional.empty();
+        whole.ifPresent(each -> each.add(queues));
+        try {
+            for (QueueRef each : queues) {
+                begin(each, start);
+            }
+        } catch (ArgosyException e) {
+            consumer.close();
+            throw e;
+        }
+    }
+
+    /** Parses tag expressions as brokers do: {@code a || b} is two tags, and {@code *} matches all. */
+    private static Set<String> parseTags(Set<String> expressions) {
+        Set<String> tags = new HashSet<>();
+        for (String expression : expressions) {
+            for (String tag : expression.split("\\|\\|", -1)) {
+                tags.add(tag.strip());
+            }
+        }
+        return tags.contains("*") ? Set.of() : tags;
+    }
+
+    private void begin(QueueRef queue, StartPosition start) {
+        long from = client.ask(asked -> start.in(consumer, queue));
+        long end = client.ask(asked -> consumer.endOffset(queue));
+        if (from < end) {
+            unfinished.put(queue, end);
+        }
+        consumer.assign(queue, from);
+    }
+
+    private CompletableFuture<Long> beginning(QueueRef queue) {
+        return CompletableFuture.completedFuture(client.ask(asked -> consumer.beginningOffset(queue)));
+    }
+
+    /** Returns the number of broker groups that host the topic, according to the client's route. */
+    public static long brokerGroups(RetryingClusterClient client, String topic) {
+        return client.ask(asked -> asked.queues(topic)).stream()
+                .map(QueueRef::group)
+                .distinct()
+                .count();
+    }
+
+    /** Returns the offset of the queue's oldest retained message. Fails if the topic does not exist. */
+    public static long firstOffset(ArgosyClient client, QueueRef queue) {
+        try (PullConsumer consumer = client.pullConsumer(READER_GROUP).build()) {
+            return consumer.beginningOffset(queue);
+        }
+    }
+
+    /** Parses the value of {@code --from}. */
+    public static StartPosition start(String where) {
+        if (where.equals("beginning")) {
+            return PullConsumer::beginningOffset;
+        }
+        if (where.equals("end")) {
+            return PullConsumer::endOffset;
+        }
+        if (where.matches("\\d{1,18}")) {
+            return new FromOffset(Long.parseLong(where));
+        }
+        if (where.matches("-\\d{1,18}")) {
+            return new LastMessages(-Long.parseLong(where));
+        }
+        Instant time = TimeArgumentParser.of(where)
+                .orElseThrow(() -> CommandFailure.usage("invalid --from " + where
+                        + ": use beginning, end, an offset, -N for the last N messages of each queue, or a time such as "
+                        + TimeArgumentParser.EXAMPLES));
+        return (consumer, queue) -> consumer.offsetAt(queue, time);
+    }
+
+    private record LastMessages(long count) implements StartPosition {
+        @Override
+        public long in(PullConsumer consumer, QueueRef queue) {
+            return Math.max(consumer.beginningOffset(queue), consumer.endOffset(queue) - count);
+        }
+    }
+
+    private record FromOffset(long firstOffset) implements StartPosition {
+        @Override
+        public long in(PullConsumer consumer, QueueRef queue) {
+            long kept = Math.max(firstOffset, consumer.beginningOffset(queue));
+            return Math.min(kept, consumer.endOffset(queue));
+        }
+    }
+
+    /** Returns whether all messages that existed at the start have been read. */
+    public boolean isFinished() {
+        return unfinished.isEmpty();
+    }
+
+    /**
+     * Returns whether all queues are read to their current end. This distinguishes idle producers from a slow cluster.
+     */
+    public boolean isAtEnd() {
+        return consumer.assigned().stream()
+                .allMatch(queue -> consumer.position(queue) >= client.ask(asked -> consumer.endOffset(queue)));
+    }
+
+    /**
+     * Polls for the next messages.
+     *
+     * @param onlyOld whether to omit messages stored after reading started
+     * @return the polled messages that pass the filters, or empty if the poll timed out
+     */
+    public Optional<List<ReceivedMessage>> next(Duration timeout, boolean onlyOld) {
+        if (!onlyOld) {
+            whole.ifPresent(each -> each.follow(client.ask(asked -> asked.queues(topic))));
+        }
+        List<ReceivedMessage> messages = consumer.poll(timeout);
+        if (messages.isEmpty()) {
+            return Optional.empty();
+        }
+        QueueRef queue = messages.get(0).queue();
+        long end = unfinished.getOrDefault(queue, 0L);
+        if (messages.get(messages.size() - 1).queueOffset() + 1 >= end) {
+            unfinished.remove(queue);
+        }
+        return Optional.of(messages.stream()
+                .filter(message -> message.queueOffset() >= firstOffset)
+                .filter(message -> !onlyOld || message.queueOffset() < end)
+                .filter(message ->
+                        tags.isEmpty() || message.tag().filter(tags::contains).isPresent())
+                .toList());
+    }
+
+    @Override
+    public void close() {
+        consumer.close();
+    }
+}

@@ -1,0 +1,24 @@
+package io.argosy.admin.change;
+
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.BrokerGroupFanOut;
+import io.argosy.admin.format.JsonDocuments;
+import io.argosy.proto.v1.ForgetTopicRequest;
+
+/** Deletes a consumer group's offsets for one topic. */
+public record DeleteGroupOffsets(String name, String topic) implements ClusterChange {
+
+    @Override
+    public ChangeResult apply(AdminClient admin, BrokerGroupFanOut each) {
+        ForgetTopicRequest request =
+                ForgetTopicRequest.newBuilder().setGroup(name).setTopic(topic).build();
+        var done = each.send(admin, each.groups(admin), stub -> stub.forgetTopic(request));
+        return new ChangeResult(
+                "TopicForgotten",
+                JsonDocuments.object()
+                        .put("name", name)
+                        .put("topic", topic)
+                        .put("brokerGroup", BrokerGroupFanOut.names(done)),
+                "deleted the offsets of consumer group " + name + " for topic " + topic);
+    }
+}

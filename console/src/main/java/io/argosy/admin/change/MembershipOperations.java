@@ -1,0 +1,334 @@
+package io.argosy.admin.change;
+
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.BlockingDelays;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.health.NoLeaderDiagnosis;
+import io.argosy.client.ClusterDescription.Group;
+import io.argosy.proto.v1.AddLearner;
+import io.argosy.proto.v1.AdminCode;
+import io.argosy.proto.v1.AdminGrpc.AdminBlockingStub;
+import io.argosy.proto.v1.AdminStatus;
+import io.argosy.proto.v1.ChangeMembershipRequest;
+import io.argosy.proto.v1.ChangeMembershipResponse;
+import io.argosy.proto.v1.DescribeReplicaResponse;
+import io.argosy.proto.v1.FlushMode;
+import io.argosy.proto.v1.Prioritise;
+import io.argosy.proto.v1.TransferLeadershipRequest;
+import io.argosy.proto.v1.TransferLeadershipResponse;
+import io.grpc.StatusRuntimeException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/**
+ * Sends membership changes and leadership transfers to the leader of a broker group, and retries transient rejections.
+ */
+public final class MembershipOperations {
+
+    private static final Duration PAUSE = Duration.ofMillis(200);
+    private static final long REPORT_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /**
+     * Rejection reasons that usually clear within moments: a new leader has not contacted its followers yet, or the
+     * target of a transfer is busy.
+     */
+    private static final List<String> SETTLING = List.of("QUORUM_AT_RISK", "UNREACHABLE", "NO_SUCCESSOR", "NO_ANSWER");
+
+    private static final long SETTLING_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+    private static final List<String> TRANSIENT =
+            List.of("TERM_NOT_OPEN", "CHANGE_UNDER_WAY", "TRANSFER_UNDER_WAY", "NOT_HEARD_YET");
+    /**
+     * Rejection reasons that leave open whether the replica exists: no reason, UNKNOWN_REPLICA itself, and the reasons
+     * that the leader checks before it looks up the replica.
+     */
+    private static final List<String> MAY_HIDE_UNKNOWN =
+            List.of("", "UNKNOWN_REPLICA", "TERM_NOT_OPEN", "CHANGE_UNDER_WAY", "TRANSFER_UNDER_WAY");
+
+    private static final List<String> CATCHING_UP = List.of(
+            "NOT_CAUGHT_UP",
+            "HOLLOW",
+            "UNREACHABLE",
+            "TERM_NOT_OPEN",
+            "CHANGE_UNDER_WAY",
+            "TRANSFER_UNDER_WAY",
+            "NOT_HEARD_YET");
+
+    private MembershipOperations() {}
+
+    /**
+     * Returns the default retry policy, which retries during elections and concurrent changes until the command's
+     * timeout.
+     */
+    private static RetryPolicy defaultRetry(AdminClient admin) {
+        return new RetryPolicy(TRANSIENT, admin.timeout(), System::nanoTime, said -> {});
+    }
+
+    private static ChangeRequest<ChangeMembershipResponse> change(ChangeMembershipRequest request, String done) {
+        return new ChangeRequest<>(
+                stub -> stub.changeMembership(request),
+                ChangeMembershipResponse::getStatus,
+                ChangeMembershipResponse::getReason,
+                done);
+    }
+
+    private static void changeWithRetry(
+            AdminClient admin, Group group, ChangeMembershipRequest.Builder request, String done) {
+        new RetryingRequest<>(change(request.build(), done), defaultRetry(admin)).run(admin, group);
+    }
+
+    /**
+     * An admin request and the accessors for its response.
+     *
+     * @param done the rejection reason that means that the request has already been applied
+     */
+    private record ChangeRequest<T>(
+            Function<AdminBlockingStub, T> call,
+            Function<T, AdminStatus> status,
+            Function<T, String> reason,
+            String done) {}
+
+    /**
+     * Which rejections to retry, and for how long.
+     *
+     * @param passing the transient rejection reasons
+     * @param progress receives the rejection message when it changes, at most once per second
+     */
+    private record RetryPolicy(
+            List<String> passing, Duration atMost, LongSupplier nanoClock, Consumer<String> progress) {}
+
+    /** Retries one request until it succeeds, is rejected permanently or times out. */
+    private static final class RetryingRequest<T> {
+        private final ChangeRequest<T> request;
+        private final RetryPolicy policy;
+        private AdminCode code = AdminCode.ADMIN_CODE_OK;
+        private String reason = "";
+        /** Whether an attempt ended with an unknown outcome, so that the change may have been applied. */
+        private boolean maybeDone;
+
+        RetryingRequest(ChangeRequest<T> request, RetryPolicy policy) {
+            this.request = request;
+            this.policy = policy;
+        }
+
+        /** Returns the leader's response, or empty if a retry showed that an earlier attempt had applied the change. */
+        Optional<T> run(AdminClient admin, Group group) {
+            // With a separate wait time, such as for a replica to catch up, each attempt gets the full request timeout.
+            return policy.atMost.equals(admin.timeout())
+                    ? admin.inOneTimeout(() -> repeat(admin, group))
+                    : repeat(admin, group);
+        }
+
+        private Optional<T> repeat(AdminClient admin, Group group) {
+            long begunNanos = policy.nanoClock.getAsLong();
+            long saidNanos = begunNanos;
+            String said = "";
+            while (true) {
+                code = AdminCode.ADMIN_CODE_OK;
+                reason = "";
+                try {
+                    return Optional.of(admin.askOnce(group, this::attempt, request.status));
+                } catch (CommandFailure e) {
+                    if (maybeDone && !reason.isEmpty() && reason.equals(request.done)) {
+                        return Optional.empty();
+                    }
+                    long now = policy.nanoClock.getAsLong();
+                    String lacks = e.getMessage();
+                    if (!shouldRetry(now - begunNanos)) {
+                        if (lacks.equals(said)) {
+                            throw new CommandFailure(
+                                    e.exitCode(),
+                                    "the operation timed out and is making no progress; check the replicas with 'argosy raft status'");
+                        }
+                        throw e.isUnreachable() ? leaderless(admin, group).orElse(e) : e;
+                    }
+                    // Report only transient reasons as progress. Other reasons are reported once, as the final error.
+                    if (policy.passing.contains(reason) && !lacks.equals(said) && now - saidNanos >= REPORT_NANOS) {
+                        policy.progress.accept(lacks);
+                        said = lacks;
+                        saidNanos = now;
+                    }
+                }
+                BlockingDelays.sleep(PAUSE);
+            }
+        }
+
+        private T attempt(AdminBlockingStub stub) {
+            try {
+                T answer = request.call.apply(stub);
+                code = request.status.apply(answer).getCode();
+                reason = request.reason.apply(answer);
+                maybeDone |= code == AdminCode.ADMIN_CODE_UNKNOWN_OUTCOME;
+                return answer;
+            } catch (StatusRuntimeException e) {
+                // The request may have arrived before the connection broke or the deadline passed.
+                maybeDone = true;
+                throw e;
+            }
+        }
+
+        private boolean shouldRetry(long triedNanos) {
+            boolean elsewhere = code == AdminCode.ADMIN_CODE_NO_LEADER || code == AdminCode.ADMIN_CODE_UNKNOWN_OUTCOME;
+            return (triedNanos < policy.atMost.toNanos() && (elsewhere || policy.passing.contains(reason)))
+                    || (triedNanos < SETTLING_NANOS && SETTLING.contains(reason));
+        }
+    }
+
+    /** Returns an error that explains why there is no leader, or empty if there is a leader or no replica responds. */
+    private static Optional<CommandFailure> leaderless(AdminClient admin, Group group) {
+        List<DescribeReplicaResponse> answers = admin.describeAll(group);
+        return NoLeaderDiagnosis.mostCurrent(answers)
+                .filter(seen -> !NoLeaderDiagnosis.leads(seen))
+                .map(seen -> CommandFailure.unreachable(
+                        "broker group " + group.name() + " has " + NoLeaderDiagnosis.problem(seen, answers)));
+    }
+
+    /**
+     * Adds a learner.
+     *
+     * @param adminGiven whether the operator specified the admin address, which is then verified
+     * @param defaultPeer the peer address to suggest if the given one is an admin port
+     */
+    public static void add(
+            AdminClient admin, Group group, AddLearner learner, boolean adminGiven, Supplier<String> defaultPeer) {
+        // The leader verifies the replica ID at the peer address, but not at the client and admin addresses.
+        if (adminGiven) {
+            checkAdmin(admin, learner.getReplicaId(), learner.getAdminAddress());
+        }
+        ChangeMembershipRequest request =
+                ChangeMembershipRequest.newBuilder().setAddLearner(learner).build();
+        RetryingRequest<ChangeMembershipResponse> insistence =
+                new RetryingRequest<>(change(request, "ID_TAKEN"), defaultRetry(admin));
+        try {
+            insistence.run(admin, group);
+        } catch (CommandFailure e) {
+            if (!insistence.reason.equals("UNREACHABLE")) {
+                throw e;
+            }
+            Optional<Integer> who = replicaWithAdminPort(admin, learner.getPeerAddress());
+            if (who.isPresent()) {
+                throw CommandFailure.rejected(learner.getPeerAddress() + " is the admin port of replica " + who.get()
+                        + ", but --peer requires the peer port. The default peer address would be "
+                        + defaultPeer.get());
+            }
+            throw e;
+        }
+    }
+
+    private static void checkAdmin(AdminClient admin, int id, String address) {
+        int found;
+        try {
+            found = replicaAt(admin, address);
+        } catch (CommandFailure e) {
+            if (!e.isUnreachable()) {
+                throw e;
+            }
+            throw CommandFailure.rejected(
+                    "cannot reach replica " + id + " at the admin address " + address + ": " + e.getMessage());
+        }
+        CommandFailure.rejectIf(
+                found != id,
+                "the server at " + address + " is replica " + found + ", not " + id
+                        + ": specify the admin address of replica " + id);
+    }
+
+    private static Optional<Integer> replicaWithAdminPort(AdminClient admin, String address) {
+        // If the address is not an admin port, the caller reports the leader's original error.
+        return CommandFailure.unless(any -> true, () -> replicaAt(admin, address));
+    }
+
+    private static int replicaAt(AdminClient admin, String address) {
+        return admin.describeAt(address).getReplicaId();
+    }
+
+    /**
+     * Removes a replica. If the replica is the leader, leadership is transferred first so that sends continue. A dry
+     * run comes before that, so that a rejected removal causes no transfer.
+     */
+    public static void remove(AdminClient admin, Group group, int id) {
+        boolean leads = new RetryingRequest<>(change(removalDryRun(id), ""), defaultRetry(admin))
+                .run(admin, group)
+                .filter(judged -> judged.getLeaderId() == id)
+                .isPresent();
+        if (leads) {
+            transfer(admin, group, 0);
+        }
+        changeWithRetry(admin, group, ChangeMembershipRequest.newBuilder().setRemoveId(id), "UNKNOWN_REPLICA");
+    }
+
+    /**
+     * Fails if the replica is not a member. Ignores other obstacles to its removal, which may clear once its
+     * replacement is a voter.
+     */
+    public static void checkMember(AdminClient admin, Group group, int id) {
+        ChangeMembershipRequest request = removalDryRun(id);
+        new RetryingRequest<>(
+                        new ChangeRequest<>(
+                                stub -> stub.changeMembership(request),
+                                judged -> MAY_HIDE_UNKNOWN.contains(judged.getReason())
+                                        ? judged.getStatus()
+                                        : AdminStatus.getDefaultInstance(),
+                                ChangeMembershipResponse::getReason,
+                                ""),
+                        defaultRetry(admin))
+                .run(admin, group);
+    }
+
+    private static ChangeMembershipRequest removalDryRun(int id) {
+        return ChangeMembershipRequest.newBuilder().setJudgeRemovalId(id).build();
+    }
+
+    public static void setPriority(AdminClient admin, Group group, int id, int priority) {
+        // The request is idempotent.
+        changeWithRetry(
+                admin,
+                group,
+                ChangeMembershipRequest.newBuilder()
+                        .setPrioritise(Prioritise.newBuilder().setReplicaId(id).setPriority(priority)),
+                "");
+    }
+
+    public static void flush(AdminClient admin, Group group, FlushMode mode) {
+        // The request is idempotent.
+        changeWithRetry(admin, group, ChangeMembershipRequest.newBuilder().setFlush(mode), "");
+    }
+
+    public static void transfer(AdminClient admin, Group group, int to) {
+        TransferLeadershipRequest request =
+                TransferLeadershipRequest.newBuilder().setToId(to).build();
+        ChangeRequest<TransferLeadershipResponse> asked = new ChangeRequest<>(
+                stub -> stub.transferLeadership(request),
+                TransferLeadershipResponse::getStatus,
+                TransferLeadershipResponse::getReason,
+                "ALREADY_LEADER");
+        RetryingRequest<TransferLeadershipResponse> insistence = new RetryingRequest<>(asked, defaultRetry(admin));
+        try {
+            insistence.run(admin, group);
+        } catch (CommandFailure e) {
+            // Succeed if the target is already the leader, so that a script that retries until success terminates.
+            if (!insistence.reason.equals(asked.done())) {
+                throw e;
+            }
+        }
+    }
+
+    /**
+     * Waits up to {@code wait} for the replica to catch up, then promotes it to voter.
+     *
+     * @param progress receives the reason for waiting when it changes, at most once per second
+     */
+    public static void promote(
+            AdminClient admin, Group group, int id, Duration wait, LongSupplier nanoClock, Consumer<String> progress) {
+        ChangeMembershipRequest request =
+                ChangeMembershipRequest.newBuilder().setPromoteId(id).build();
+        RetryPolicy patience =
+                wait.isZero() ? defaultRetry(admin) : new RetryPolicy(CATCHING_UP, wait, nanoClock, progress);
+        new RetryingRequest<>(change(request, "ALREADY_VOTER"), patience).run(admin, group);
+    }
+}

@@ -1,0 +1,43 @@
+package io.argosy.admin.change;
+
+import io.argosy.admin.ClusterConnectionConfig;
+import io.argosy.admin.RetryingClusterClient;
+import io.argosy.client.ArgosyException;
+import io.argosy.client.QueueRef;
+import java.time.Duration;
+import java.util.concurrent.locks.LockSupport;
+
+/**
+ * Selects the broker groups for a new topic, and waits for its route. Until the name servers learn of the topic, they
+ * give clients the default number of queues.
+ */
+public final class NewTopicRouting {
+
+    private static final long TIMEOUT_NANOS = Duration.ofSeconds(2).toNanos();
+    private static final long PAUSE_NANOS = Duration.ofMillis(20).toNanos();
+
+    private NewTopicRouting() {}
+
+    /** Waits up to two seconds until the topic's route has the given number of queues in the broker group. */
+    public static void awaitRoute(ClusterConnectionConfig cluster, String topic, String where, int queues) {
+        long beganNanos = System.nanoTime();
+        while (!isKnown(cluster, topic, where, queues) && System.nanoTime() - beganNanos < TIMEOUT_NANOS) {
+            LockSupport.parkNanos(PAUSE_NANOS);
+        }
+    }
+
+    private static boolean isKnown(ClusterConnectionConfig cluster, String topic, String where, int queues) {
+        // Use a new client for each check, because clients cache routes.
+        try (RetryingClusterClient client = cluster.client()) {
+            int last = client.askOnce(asked -> asked.queues(topic)).stream()
+                    .filter(queue ->
+                            queue.group().equals(where) || queue.group().startsWith(where + "/"))
+                    .mapToInt(QueueRef::queueId)
+                    .max()
+                    .orElse(-1);
+            return last == queues - 1;
+        } catch (ArgosyException notYet) {
+            return false;
+        }
+    }
+}

@@ -1,0 +1,19 @@
+package io.argosy.admin.change;
+
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.BrokerGroupFanOut;
+import io.argosy.admin.format.JsonDocuments;
+import io.argosy.proto.v1.RecallTimerRequest;
+
+/** Cancels a delayed message. */
+public record RecallDelayedMessage(String handle) implements ClusterChange {
+
+    @Override
+    public ChangeResult apply(AdminClient admin, BrokerGroupFanOut each) {
+        RecallTimerRequest request =
+                RecallTimerRequest.newBuilder().setRecallHandle(handle).build();
+        String id = admin.ask(each.issuerOf(admin, handle), stub -> stub.recallTimer(request))
+                .getMessageId();
+        return new ChangeResult("TimerRecalled", JsonDocuments.object().put("messageId", id), "recalled message " + id);
+    }
+}

@@ -1,0 +1,107 @@
+package io.argosy.admin.change;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.BrokerGroupFanOut;
+import io.argosy.admin.BrokerGroupFanOut.GroupResult;
+import io.argosy.admin.format.ColumnLayout;
+import io.argosy.admin.format.JsonDocuments;
+import io.argosy.admin.format.OutputFields;
+import io.argosy.admin.format.TextFormatting;
+import io.argosy.admin.query.ListResult;
+import io.argosy.client.ClusterDescription.Group;
+import io.argosy.proto.v1.ConfigureGroupRequest;
+import io.argosy.proto.v1.SeekGroupRequest;
+import io.argosy.proto.v1.SeekGroupResponse;
+import io.argosy.proto.v1.SoughtQueue;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/** Resets the offsets of a consumer group in one topic. */
+public record ResetGroupOffsets(SeekGroupRequest request) implements ClusterChange {
+
+    /**
+     * The table row of one queue.
+     *
+     * @param oneOfMany whether the topic spans several broker groups
+     */
+    private record QueueRow(SoughtQueue queue, String brokerGroup, boolean oneOfMany) {}
+
+    private static final OutputFields<QueueRow> FIELDS = new OutputFields<QueueRow>()
+            .both("QUEUE", "queueId", row -> row.queue.getQueueId())
+            .both("FROM", "from", row -> row.queue.getFromOffset(), ColumnLayout.PLAIN.leftOut(1))
+            .both("TO", "to", row -> row.queue.getToOffset())
+            .both("AGAIN", "again", row -> row.queue.getAgain())
+            .both("SKIPPED", "skipped", row -> row.queue.getSkipped())
+            .json("brokerGroup", QueueRow::brokerGroup)
+            .column("BROKER GROUP", row -> row.oneOfMany ? row.brokerGroup : "", ColumnLayout.SPARSE.leftOut(2));
+
+    public static SeekGroupRequest.Builder skipOlderThan(Duration age) {
+        return SeekGroupRequest.newBuilder()
+                .setTimeMillis(Math.max(0, System.currentTimeMillis() - age.toMillis()))
+                .setAheadOnly(true);
+    }
+
+    @Override
+    public ChangeResult apply(AdminClient admin, BrokerGroupFanOut each) {
+        String group = request.getGroup();
+        String topic = request.getTopic();
+        List<GroupResult<SeekGroupResponse>> parts =
+                each.change(admin, places(admin, each), where -> admin.ask(where, stub -> stub.seekGroup(request)));
+        if (parts.stream().allMatch(part -> part.answer().getConsumersUnknown())) {
+            each.say("note: the broker has not seen consumer group " + group + " read " + topic + ". If its"
+                    + " consumers are RocketMQ broadcast consumers, this command has no effect on them: edit or"
+                    + " delete their offsets.json under ~/.rocketmq_offsets instead");
+        }
+        List<QueueRow> queues = BrokerGroupFanOut.rows(
+                parts,
+                SeekGroupResponse::getQueuesList,
+                (queue, where) -> new QueueRow(queue, where, parts.size() > 1));
+        long again = queues.stream().mapToLong(row -> row.queue.getAgain()).sum();
+        long skipped = queues.stream().mapToLong(row -> row.queue.getSkipped()).sum();
+        ObjectNode body = JsonDocuments.object()
+                .put("name", group)
+                .put("topic", topic)
+                .put("brokerGroup", BrokerGroupFanOut.names(parts))
+                .put("dryRun", request.getDryRun())
+                .put("again", again)
+                .put("skipped", skipped);
+        body.set("queues", FIELDS.array(queues));
+        String summary = TextFormatting.format(
+                "%s: consumer group %s receives %,d messages of %s again and skips %,d unread messages",
+                request.getDryRun() ? "dry run, nothing was changed" : "done", group, again, topic, skipped);
+        return new ChangeResult(
+                "ConsumerGroupSought",
+                body,
+                summary,
+                Optional.of(new ListResult<>("Queue", queues, FIELDS)),
+                List.of());
+    }
+
+    private List<Group> places(AdminClient admin, BrokerGroupFanOut each) {
+        String group = request.getGroup();
+        List<Group> places = each.groupsWith(admin, request.getTopic());
+        if (request.hasQueueId() || request.hasOffset()) {
+            // Queue numbers and offsets are unique only within a broker group.
+            each.requireAll("may have the queue");
+            return List.of(AdminClient.requireSingle(places));
+        }
+        if (admin.groups().size() > 1 && !request.getDryRun()) {
+            // Create the consumer group in the broker groups where it has not read yet, so that the reset applies
+            // there too.
+            GroupSettingsByBrokerGroup known = GroupSettingsByBrokerGroup.of(admin, each, places, group);
+            if (known.having(true).isEmpty()) {
+                known = GroupSettingsByBrokerGroup.of(admin, each, admin.groups(), group);
+            }
+            if (!known.having(true).isEmpty()) {
+                known.change(
+                        admin,
+                        each,
+                        known.having(false).stream().filter(places::contains).toList(),
+                        ConfigureGroupRequest.newBuilder().setName(group).build());
+            }
+        }
+        return places;
+    }
+}

@@ -1,0 +1,44 @@
+package io.argosy.admin.format;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.node.TextNode;
+import java.time.Instant;
+import java.util.List;
+
+/** Builds JSON documents. Each document has a {@code kind} and a {@code version}, and lists are in {@code items}. */
+public final class JsonDocuments {
+
+    public static final ObjectMapper MAPPER = new ObjectMapper();
+
+    private static final int VERSION = 1;
+
+    private JsonDocuments() {}
+
+    public static ObjectNode object() {
+        return MAPPER.createObjectNode();
+    }
+
+    /** Converts a string, number, boolean, JSON node or list into JSON. An instant becomes a string. */
+    static JsonNode tree(Object value) {
+        if (value instanceof JsonNode node) {
+            return node;
+        }
+        return value instanceof String || value instanceof Instant
+                ? TextNode.valueOf(value.toString())
+                : MAPPER.valueToTree(value);
+    }
+
+    public static ObjectNode listed(String kind, List<ObjectNode> items) {
+        ObjectNode whole = titled(kind + "List", object());
+        whole.putArray("items").addAll(items);
+        return whole;
+    }
+
+    public static ObjectNode titled(String kind, ObjectNode body) {
+        ObjectNode whole = object().put("kind", kind).put("version", VERSION);
+        whole.setAll(body);
+        return whole;
+    }
+}

@@ -1,0 +1,26 @@
+package io.argosy.admin.format;
+
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.LocalDateTime;
+import java.time.ZoneId;
+import java.time.format.DateTimeFormatter;
+import java.util.Locale;
+
+/** Formats times in the local time zone, with the date only if it is not today. */
+public final class LocalTimeFormat {
+
+    private static final DateTimeFormatter TODAY = DateTimeFormatter.ofPattern("HH:mm", Locale.ROOT);
+    private static final DateTimeFormatter OTHER_DAY = DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm", Locale.ROOT);
+
+    private LocalTimeFormat() {}
+
+    public static String shown(Instant time) {
+        return shown(time, LocalDate.now(ZoneId.systemDefault()), ZoneId.systemDefault());
+    }
+
+    public static String shown(Instant time, LocalDate today, ZoneId zone) {
+        LocalDateTime local = LocalDateTime.ofInstant(time, zone);
+        return (local.toLocalDate().equals(today) ? TODAY : OTHER_DAY).format(local);
+    }
+}

@@ -1,0 +1,120 @@
+package io.argosy.admin.format;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/**
+ * Defines how the items of a list are shown: as table columns, as JSON fields, or both. An empty {@link Optional} value
+ * yields an empty cell and omits the JSON field.
+ */
+public final class OutputFields<T> {
+
+    private final List<Column<T>> columns = new ArrayList<>();
+    private final List<JsonField<T>> fields = new ArrayList<>();
+
+    /** The title and layout of a table column. */
+    public record Heading(String title, ColumnLayout look) {}
+
+    private record Column<T>(String title, Function<T, ?> value, ColumnLayout look) {}
+
+    private record JsonField<T>(String name, Function<T, ?> value) {}
+
+    /** Adds a value as both a table column and a JSON field. */
+    public OutputFields<T> both(String title, String name, Function<T, ?> value) {
+        return both(title, name, value, ColumnLayout.PLAIN);
+    }
+
+    public OutputFields<T> both(String title, String name, Function<T, ?> value, ColumnLayout look) {
+        return column(title, value, look).json(name, value);
+    }
+
+    public OutputFields<T> column(String title, Function<T, ?> value) {
+        return column(title, value, ColumnLayout.PLAIN);
+    }
+
+    public OutputFields<T> column(String title, Function<T, ?> value, ColumnLayout look) {
+        columns.add(new Column<>(title, value, look));
+        return this;
+    }
+
+    public OutputFields<T> json(String name, Function<T, ?> value) {
+        fields.add(new JsonField<>(name, value));
+        return this;
+    }
+
+    /** Adds a JSON string field that is omitted when empty. */
+    public OutputFields<T> jsonIfSet(String name, Function<T, String> value) {
+        return json(name, item -> Optional.of(value.apply(item)).filter(text -> !text.isEmpty()));
+    }
+
+    /** Adds all JSON fields that another definition has for a part of the item. */
+    public <P> OutputFields<T> json(Function<T, P> part, OutputFields<P> others) {
+        others.fields.forEach(field -> json(field.name, part.andThen(field.value)));
+        return this;
+    }
+
+    public ObjectNode json(T item) {
+        return into(JsonDocuments.object(), item);
+    }
+
+    /** Adds the item's fields to an existing JSON object. */
+    public ObjectNode into(ObjectNode body, T item) {
+        fields.forEach(
+                field -> given(field.value, item).ifPresent(value -> body.set(field.name, JsonDocuments.tree(value))));
+        return body;
+    }
+
+    /** Returns the items as a JSON array. */
+    public ArrayNode array(Collection<? extends T> items) {
+        return JsonDocuments.MAPPER
+                .createArrayNode()
+                .addAll(items.stream().map(this::json).toList());
+    }
+
+    /** Returns the cells of each row. Control characters are escaped, because clients choose some values. */
+    public List<List<String>> cells(List<T> items) {
+        List<Column<T>> shown = shown();
+        return items.stream()
+                .map(item -> shown.stream()
+                        .map(column -> given(column.value, item)
+                                .map(OutputFields::cell)
+                                .orElse(column.look.absent()))
+                        .map(ControlCharEscaper::shown)
+                        .toList())
+                .toList();
+    }
+
+    public List<Heading> headings() {
+        return shown().stream()
+                .map(column -> new Heading(column.title, column.look))
+                .toList();
+    }
+
+    private List<Column<T>> shown() {
+        List<Column<T>> shown = new ArrayList<>(columns);
+        shown.removeIf(column -> column.look.place() >= 0);
+        columns.stream()
+                .filter(column -> column.look.place() >= 0)
+                .sorted(Comparator.comparingInt(column -> column.look.place()))
+                .forEach(column -> shown.add(column.look.place(), column));
+        return shown;
+    }
+
+    private static <T> Optional<?> given(Function<T, ?> value, T item) {
+        Object given = value.apply(item);
+        return given instanceof Optional<?> optional ? optional : Optional.of(given);
+    }
+
+    private static String cell(Object value) {
+        return value instanceof Collection<?> many
+                ? many.stream().map(Object::toString).collect(Collectors.joining(", "))
+                : value.toString();
+    }
+}

@@ -1,0 +1,66 @@
+package io.argosy.admin.format;
+
+import com.google.errorprone.annotations.FormatMethod;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+
+/** Formats numbers, time spans and names for the sentences of commands and health issues. */
+public final class TextFormatting {
+
+    private TextFormatting() {}
+
+    /** Formats a count with its noun, such as "1 message" or "5,000 messages". */
+    public static String count(long value, String thing) {
+        return number(value) + " " + thing + (value == 1 ? "" : "s");
+    }
+
+    /** Formats the same way in every locale. */
+    @FormatMethod
+    public static String format(String format, @Nullable Object... values) {
+        return String.format(Locale.ROOT, format, values);
+    }
+
+    public static String number(long value) {
+        return format("%,d", value);
+    }
+
+    /** Formats a time span, rounded to seconds, minutes or hours. */
+    public static String span(double seconds) {
+        if (seconds >= 7_200) {
+            return count(Math.round(seconds / 3_600), "hour");
+        }
+        return seconds >= 120 ? count(Math.round(seconds / 60), "minute") : count(Math.round(seconds), "second");
+    }
+
+    /** Formats a rate, such as "30 messages per second" or "one message every 20 seconds". */
+    public static String pace(double perSecond) {
+        return perSecond > 0 && perSecond <= 0.5
+                ? "one message every " + span(1 / perSecond)
+                : rate(perSecond) + " messages per second";
+    }
+
+    public static String rate(double perSecond) {
+        return perSecond > 0 && perSecond < 10 ? format("%.1f", perSecond) : number(Math.round(perSecond));
+    }
+
+    /**
+     * Formats names as the final arguments of a shell command. Quotes special characters, and inserts {@code --} if a
+     * name starts with a dash.
+     */
+    public static String last(String... names) {
+        StringBuilder words = new StringBuilder();
+        boolean dash = false;
+        for (String name : names) {
+            dash |= name.startsWith("-");
+            words.append(' ').append(quoted(name));
+        }
+        return dash ? "--" + words : words.substring(1);
+    }
+
+    private static String quoted(String word) {
+        if (!word.matches("[\\w%.|-]+")) {
+            return "'" + word.replace("'", "'\\''") + "'";
+        }
+        return word.indexOf('|') < 0 ? word : '"' + word + '"';
+    }
+}

@@ -1,0 +1,65 @@
+package io.argosy.admin.format;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.LocalDateTime;
+import java.time.OffsetDateTime;
+import java.time.ZoneId;
+import java.time.format.DateTimeParseException;
+import java.util.Optional;
+
+/** Parses time arguments, which are absolute times or durations before now. */
+public final class TimeArgumentParser {
+
+    /** Examples of the accepted formats, for help texts and error messages. */
+    public static final String EXAMPLES =
+            "2026-01-31T12:00:00Z, 2026-01-31T12:00:00 or 12:00 (local time), 1h (one hour ago), today,"
+                    + " yesterday or 2026-01-31 (local midnight)";
+
+    private TimeArgumentParser() {}
+
+    /** Parses a time in any accepted format, or returns empty if the text is invalid. */
+    public static Optional<Instant> of(String text) {
+        return of(text, Instant.now(), ZoneId.systemDefault());
+    }
+
+    public static Optional<Instant> of(String text, Instant now, ZoneId zone) {
+        LocalDate today = LocalDate.ofInstant(now, zone);
+        if (text.equals("today")) {
+            return Optional.of(today.atStartOfDay(zone).toInstant());
+        }
+        if (text.equals("yesterday")) {
+            return Optional.of(today.minusDays(1).atStartOfDay(zone).toInstant());
+        }
+        Optional<Duration> ago = Durations.parse(text.startsWith("-") ? text.substring(1) : text);
+        return ago.isPresent() ? ago.map(now::minus) : exact(text).or(() -> local(text, today, zone));
+    }
+
+    /**
+     * Parses a local date or time. The date may be omitted for today and the year for this year, as the console
+     * displays times.
+     */
+    private static Optional<Instant> local(String text, LocalDate today, ZoneId zone) {
+        String whole = text.replaceFirst("^\\d\\d:", today + "T$0")
+                .replaceFirst("^\\d\\d-\\d\\d\\b", today.getYear() + "-$0")
+                .replace(' ', 'T');
+        try {
+            return Optional.of(
+                    whole.contains("T")
+                            ? LocalDateTime.parse(whole).atZone(zone).toInstant()
+                            : LocalDate.parse(whole).atStartOfDay(zone).toInstant());
+        } catch (DateTimeParseException e) {
+            return Optional.empty();
+        }
+    }
+
+    /** Parses a time with a zone offset, or returns empty if the text is invalid. */
+    public static Optional<Instant> exact(String text) {
+        try {
+            return Optional.of(OffsetDateTime.parse(text.replace(' ', 'T')).toInstant());
+        } catch (DateTimeParseException e) {
+            return Optional.empty();
+        }
+    }
+}

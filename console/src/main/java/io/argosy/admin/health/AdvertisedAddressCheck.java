@@ -1,0 +1,51 @@
+package io.argosy.admin.health;
+
+import io.argosy.admin.EndpointProbe;
+import io.argosy.admin.ParallelRequests;
+import io.argosy.admin.format.JsonDocuments;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Checks that the client addresses that replicas advertise are reachable from this machine. A server cannot check this
+ * itself: behind container or cloud networking, it looks healthy while clients cannot connect.
+ */
+public final class AdvertisedAddressCheck {
+
+    private AdvertisedAddressCheck() {}
+
+    public static List<HealthIssue> issues(List<ObservedReplica> seen) {
+        List<ObservedReplica> open =
+                seen.stream().filter(each -> takesClients(each, seen)).toList();
+        return ParallelRequests.ask(open, AdvertisedAddressCheck::issue).stream()
+                .flatMap(answer -> answer.get().stream())
+                .toList();
+    }
+
+    /**
+     * Returns whether the replica should be accepting clients. A leaderless or lagging replica may close its port,
+     * which is reported as another issue.
+     */
+    private static boolean takesClients(ObservedReplica each, List<ObservedReplica> seen) {
+        return each.group().leaderId().isPresent()
+                && each.replica().connected()
+                && each.silence(seen).isEmpty()
+                && each.own()
+                        .map(own -> own.getLeaderId() != 0 && !own.hasCatchup() && !NoLeaderDiagnosis.isEmpty(own))
+                        .orElse(true);
+    }
+
+    private static Optional<HealthIssue> issue(ObservedReplica each) {
+        String address = each.replica().clientAddress();
+        return EndpointProbe.problem(address)
+                .map(why -> new HealthIssue(
+                        HealthIssueKind.ADDRESS_UNREACHABLE,
+                        each.name(),
+                        "replica " + each.name()
+                                + " is running, but this machine cannot reach the address that the replica advertises to clients: "
+                                + why + ".",
+                        "If clients cannot reach that address either, correct advertisedClientAddress in the"
+                                + " replica's configuration.",
+                        JsonDocuments.object().put("address", address)));
+    }
+}

@@ -1,0 +1,117 @@
+package io.argosy.admin.health;
+
+import com.google.protobuf.ByteString;
+import io.argosy.proto.v1.NameServerInfo;
+import io.argosy.wire.tls.PeerCertificateError;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+
+/** Checks that all servers accept the same cluster secret, or the same two secrets during a rotation. */
+public final class ClusterSecretCheck {
+
+    public static final String DIFFERS = "its cluster secret differs from that of the other servers";
+    public static final String CORRECT =
+            ": correct the file named by its 'secretFile' setting. The server reloads the file within" + " seconds";
+
+    /** The identifiers of the secrets that each server reports, newest last. */
+    private final Map<String, List<ByteString>> servers = new TreeMap<>();
+
+    /** The name servers that reject a replica's secret. */
+    private final Set<String> rejecting = new TreeSet<>();
+
+    ClusterSecretCheck(List<ObservedReplica> seen) {
+        for (ObservedReplica each : seen) {
+            each.own().ifPresent(own -> {
+                put("replica " + each.name(), own.getEncryption().getClusterSecretsList());
+                own.getNameServersList().forEach(this::put);
+            });
+        }
+        rejecting.removeAll(servers.keySet());
+    }
+
+    private void put(NameServerInfo server) {
+        String name = "name server " + server.getAddress();
+        if (server.getState().equals("REGISTERED")) {
+            put(name, server.getEncryption().getClusterSecretsList());
+        } else if (rejects(server)) {
+            rejecting.add(name);
+        }
+    }
+
+    private void put(String name, List<ByteString> secrets) {
+        if (!secrets.isEmpty()) {
+            servers.put(name, secrets);
+        }
+    }
+
+    static boolean rejects(NameServerInfo server) {
+        // The detail begins with the gRPC status of the registration that failed.
+        return server.getState().equals("UNREACHABLE")
+                && server.getDetail().startsWith("UNAUTHENTICATED")
+                && PeerCertificateError.problem(server.getDetail()).isEmpty();
+    }
+
+    public List<String> problems() {
+        List<String> problems = new ArrayList<>();
+        rejecting.forEach(name -> problems.add(name + ": " + DIFFERS + CORRECT));
+        if (new HashSet<>(servers.values()).size() < 2) {
+            return problems;
+        }
+        Optional<List<ByteString>> change =
+                servers.values().stream().filter(secrets -> secrets.size() > 1).findFirst();
+        ByteString newest =
+                change.map(secrets -> secrets.get(secrets.size() - 1)).orElseGet(this::mostCommon);
+        String without = serverNames(secrets -> !secrets.contains(newest));
+        if (change.isEmpty()) {
+            problems.add(without + ": " + DIFFERS + CORRECT);
+        } else if (!without.isEmpty()) {
+            problems.add("the new cluster secret is missing on " + without
+                    + ": copy the secret file from the other servers. Servers reload the file within seconds");
+        }
+        if (servers.values().stream().anyMatch(List.of(newest)::equals)) {
+            String both = serverNames(secrets -> secrets.size() > 1);
+            if (!both.isEmpty()) {
+                problems.add("the old cluster secret is still accepted by " + both
+                        + ": install a secret file that contains only the new secret. Servers reload the file within"
+                        + " seconds");
+            }
+        }
+        return problems;
+    }
+
+    public List<String> notes() {
+        return !servers.isEmpty()
+                        && new HashSet<>(servers.values()).size() == 1
+                        && servers.values().iterator().next().size() > 1
+                ? List.of(
+                        "all servers accept two cluster secrets, so the old secret is still valid. To finish the rotation,"
+                                + " run 'argosy cluster rekey --end', then install a secret file that contains only the new secret on"
+                                + " each server")
+                : List.of();
+    }
+
+    private ByteString mostCommon() {
+        Map<ByteString, Integer> counts = new TreeMap<>(ByteString.unsignedLexicographicalComparator());
+        servers.values().forEach(secrets -> secrets.forEach(secret -> counts.merge(secret, 1, Integer::sum)));
+        return counts.entrySet().stream()
+                .max(Map.Entry.comparingByValue())
+                .orElseThrow()
+                .getKey();
+    }
+
+    private String serverNames(Predicate<List<ByteString>> which) {
+        return String.join(
+                ", ",
+                servers.entrySet().stream()
+                        .filter(server -> which.test(server.getValue()))
+                        .map(Map.Entry::getKey)
+                        .toList());
+    }
+}

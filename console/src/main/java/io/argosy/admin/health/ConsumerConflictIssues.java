@@ -1,0 +1,67 @@
+package io.argosy.admin.health;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.argosy.admin.format.JsonDocuments;
+import io.argosy.proto.v1.MemberConflict;
+import java.util.Optional;
+
+/** Describes the setup mistakes that brokers report for the remoting consumers of a consumer group. */
+public final class ConsumerConflictIssues {
+
+    private static final String ALIGN = "Give all consumers of the group the same subscriptions, or use a separate"
+            + " consumer group for each subscription.";
+
+    private ConsumerConflictIssues() {}
+
+    /** Returns nothing for a kind of conflict that only a newer broker knows. */
+    public static Optional<HealthIssue> of(String group, MemberConflict conflict) {
+        String topic = conflict.getTopic();
+        String client = conflict.getClientId();
+        String detail = conflict.getDetail();
+        String otherClient = conflict.getOtherClientId();
+        String otherDetail = conflict.getOtherDetail();
+        ObjectNode figures =
+                JsonDocuments.object().put("topic", topic).put("client", client).put("detail", detail);
+        figures.put("otherClient", otherClient).put("otherDetail", otherDetail);
+        return switch (conflict.getKind()) {
+            case SAME_CLIENT_ID ->
+                Optional.of(new HealthIssue(
+                        HealthIssueKind.SAME_CLIENT_ID,
+                        group,
+                        "Two consumers, at " + detail + " and " + otherDetail + ", use the same client ID " + client
+                                + ". Both read the same queues, so their messages are processed twice.",
+                        "Give each process its own instance name, with setInstanceName or -Drocketmq.client.name.",
+                        figures));
+            case DIFFERENT_TOPICS ->
+                Optional.of(new HealthIssue(
+                        HealthIssueKind.DIFFERENT_TOPICS,
+                        group,
+                        "Consumer " + client + " subscribes to " + topic + ", but consumer " + otherClient
+                                + " does not. No consumer reads the queues of " + topic + " that are assigned to "
+                                + otherClient + ".",
+                        ALIGN,
+                        figures));
+            case DIFFERENT_FILTERS ->
+                Optional.of(new HealthIssue(
+                        HealthIssueKind.DIFFERENT_FILTERS,
+                        group,
+                        "Consumers share the queues of " + topic + " but use different filters: " + client + " uses "
+                                + detail + ", and " + otherClient + " uses " + otherDetail
+                                + ". Each consumer permanently skips the messages in its queues that only the other"
+                                + " filter matches. A push consumer with a SQL92 filter receives them instead.",
+                        ALIGN,
+                        figures));
+            case DISJOINT_SUBSCRIPTIONS ->
+                Optional.of(new HealthIssue(
+                        HealthIssueKind.DISJOINT_SUBSCRIPTIONS,
+                        group,
+                        "Consumers have unrelated subscriptions: " + client + " reads " + detail + ", and "
+                                + otherClient + " reads " + otherDetail
+                                + ". Each subscription is served from all queues, but its messages and retries can be"
+                                + " lost while only the other consumers are running.",
+                        "Use a separate consumer group for each subscription.",
+                        figures));
+            case KIND_UNSPECIFIED, UNRECOGNIZED -> Optional.empty();
+        };
+    }
+}

@@ -1,0 +1,130 @@
+package io.argosy.admin.health;
+
+import io.argosy.admin.health.AggregatedGroupStats.Backlog;
+
+/**
+ * The health of a consumer group, derived from its latest measurements by {@link #of}. It does not depend on the
+ * previous state.
+ */
+public enum ConsumerGroupHealth {
+    /** No statistics are available, because no leader responds or the leader runs an older version. */
+    UNKNOWN,
+    /** The group keeps up: only recent and in-flight messages are unacknowledged. */
+    KEEPS,
+    PAUSED,
+    /** All deliveries from a topic fail, so the group is backing off. */
+    ALL_FAIL,
+    /** The group has lag, and no consumer is connected. */
+    NO_CONSUMER,
+    /** The group lags, but consumes faster than messages arrive. */
+    SHRINKS,
+    /** The group lags, and messages arrive faster than it consumes them. */
+    GROWS,
+    /** The group lags and has consumers, but has acknowledged nothing for about a minute. */
+    STANDS,
+    /** The group's lag is steady, or its consumption rate is not known yet. */
+    LATE,
+    /** The group keeps up, but a consumer's filter was rejected, so that consumer receives nothing from a topic. */
+    REFUSED_FILTER,
+    /** The group keeps up, but its consumers skip or duplicate messages because their settings conflict. */
+    CONFLICT,
+    /** The group keeps up, except for failed messages that are being retried. */
+    FAILING,
+    /** The group keeps up, except for messages that match a filter whose consumers are offline. */
+    ABSENT_FILTER,
+    /** The group keeps up, except in a topic to which its consumers no longer subscribe. */
+    LEFT_TOPIC;
+
+    private static final double LATE_SECONDS = 10;
+
+    /** The age up to which messages that are being processed do not count as lag. */
+    private static final double IN_WORK_SECONDS = 300;
+
+    /**
+     * The number of messages that one consumer is assumed to process concurrently. Push consumers prefetch hundreds
+     * more, which only wait.
+     */
+    static final int IN_WORK_MAX = 32;
+
+    /** The time without an acknowledgement after which the group counts as stalled. */
+    private static final double STALL_SECONDS = 55;
+
+    /** Rates count as equal if they differ by less than this fraction of the arrival rate. */
+    private static final double EQUAL_SHARE = 0.02;
+
+    private static final double EQUAL_LEAST = 0.1;
+
+    public static ConsumerGroupHealth of(GroupMeasurements facts) {
+        AggregatedGroupStats seen = facts.seen();
+        if (!seen.known()) {
+            return UNKNOWN;
+        }
+        if (seen.pause().isPresent()) {
+            return PAUSED;
+        }
+        if (!seen.allFail().isEmpty()) {
+            return ALL_FAIL;
+        }
+        Backlog wanted = seen.wanted();
+        if (wanted.seconds() < (isProcessing(facts) ? IN_WORK_SECONDS : LATE_SECONDS)) {
+            return inTime(seen);
+        }
+        if (seen.clients() == 0) {
+            return NO_CONSUMER;
+        }
+        if (facts.taking().isEmpty() || facts.arriving().isEmpty()) {
+            return LATE;
+        }
+        double taking = facts.taking().getAsDouble();
+        double arriving = facts.arriving().getAsDouble();
+        if (taking == 0) {
+            return wanted.lag() > wanted.inFlight() && facts.measuredSeconds() >= STALL_SECONDS ? STANDS : LATE;
+        }
+        double equal = arriving == 0 ? 0 : Math.max(EQUAL_LEAST, EQUAL_SHARE * arriving);
+        return taking > arriving + equal ? SHRINKS : arriving > taking + equal ? GROWS : LATE;
+    }
+
+    /**
+     * Returns whether all unacknowledged messages may be in processing, and will finish in time at the current rate.
+     */
+    private static boolean isProcessing(GroupMeasurements facts) {
+        Backlog wanted = facts.seen().wanted();
+        double taking = facts.taking().orElse(0);
+        return wanted.lag() <= wanted.inFlight()
+                && wanted.lag() <= (long) IN_WORK_MAX * Math.max(1, facts.seen().clients())
+                && (taking == 0 || wanted.lag() / taking < IN_WORK_SECONDS);
+    }
+
+    private static ConsumerGroupHealth inTime(AggregatedGroupStats seen) {
+        if (!seen.refusedFilters().isEmpty()) {
+            return REFUSED_FILTER;
+        }
+        if (seen.conflicts().stream()
+                .flatMap(conflict -> ConsumerConflictIssues.of("", conflict).stream())
+                .anyMatch(trouble -> trouble.kind().level() == HealthIssueKind.Severity.WRONG)) {
+            return CONFLICT;
+        }
+        if (!seen.failing().isEmpty()) {
+            return FAILING;
+        }
+        if (!seen.withoutFilter().isEmpty()) {
+            return ABSENT_FILTER;
+        }
+        return seen.leftTopics().isEmpty() ? KEEPS : LEFT_TOPIC;
+    }
+
+    /** Returns whether some or all messages are delayed, in a state that is not critical. */
+    public boolean isLate() {
+        return this == LATE || this == SHRINKS || this == FAILING || this == ABSENT_FILTER || this == LEFT_TOPIC;
+    }
+
+    /** Returns whether the state needs an operator's attention. */
+    public boolean isCritical() {
+        return this == ALL_FAIL
+                || this == NO_CONSUMER
+                || this == GROWS
+                || this == STANDS
+                || this == REFUSED_FILTER
+                || this == CONFLICT;
+    }
+}

@@ -1,0 +1,27 @@
+package io.argosy.admin.health;
+
+import java.util.List;
+import java.util.OptionalLong;
+
+/**
+ * The dead-letter counts of a consumer group, summed over all broker groups. Dead-letter messages remain after their
+ * consumer group is deleted.
+ *
+ * @param all the number of stored messages, including redriven ones
+ * @param waiting the number of messages not yet redriven; empty if unknown
+ * @param failedAgain how many of the waiting messages had been redriven before
+ * @param moreFailedAgain whether {@code failedAgain} is only a lower bound
+ */
+public record DeadLetterTotals(
+        String group,
+        List<String> brokerGroups,
+        long all,
+        OptionalLong waiting,
+        long failedAgain,
+        boolean moreFailedAgain) {
+
+    /** Returns the number of messages not yet redriven, or 0 if it is unknown. */
+    public long known() {
+        return waiting.orElse(0);
+    }
+}

@@ -1,0 +1,109 @@
+package io.argosy.admin.health;
+
+import io.argosy.client.internal.admin.BrokerGroupAdmin.ListedGroup;
+import io.argosy.proto.v1.GroupFigures;
+import io.argosy.proto.v1.GroupTopicFigures;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * A sample of a consumer group in one broker group.
+ *
+ * @param rate measured since the previous sample; empty if there was none
+ */
+public record GroupStatsSample(ListedGroup group, String brokerGroup, Optional<Rate> rate) {
+
+    /**
+     * The consumption and arrival rates, in messages per second.
+     *
+     * @param lateIn the time until the oldest unread message exceeds the user's age limit; empty if there is no
+     *     forecast
+     */
+    public record Rate(double taken, double arriving, Optional<Duration> lateIn) {}
+
+    /**
+     * The consumer group's statistics for one topic.
+     *
+     * @param seconds the age of the oldest unread message; 0 if there is none
+     */
+    public record TopicLag(GroupTopicFigures figures, double seconds) {
+        /** Returns the time since which all deliveries have failed; empty unless the consumer group backs off. */
+        public Optional<Instant> allFailSince() {
+            return Optional.of(figures.getAllFailSinceMillis())
+                    .filter(millis -> millis > 0)
+                    .map(Instant::ofEpochMilli);
+        }
+    }
+
+    public GroupStatsSample(ListedGroup group, String brokerGroup) {
+        this(group, brokerGroup, Optional.empty());
+    }
+
+    public String name() {
+        return group.name();
+    }
+
+    /** Returns the statistics, or zeros if the broker group reported none. */
+    public GroupFigures figures() {
+        return group.figures().orElse(GroupFigures.getDefaultInstance());
+    }
+
+    public List<TopicLag> byTopic() {
+        return figures().getByTopicList().stream().map(this::withAge).toList();
+    }
+
+    /** Returns the statistics of all topics together, under an empty topic name. */
+    public TopicLag total() {
+        GroupFigures all = figures();
+        return withAge(GroupTopicFigures.newBuilder()
+                .setLag(all.getLag())
+                .setOldestUnreadMillis(all.getOldestUnreadMillis())
+                .setInFlight(all.getInFlight())
+                .setDone(all.getDone())
+                .setDeletedUnread(all.getDeletedUnread())
+                .build());
+    }
+
+    /** Returns the age of the oldest unread message; empty if there is none. */
+    public Optional<Duration> age() {
+        return since(figures().getOldestUnreadMillis());
+    }
+
+    private TopicLag withAge(GroupTopicFigures topic) {
+        return new TopicLag(
+                topic,
+                since(topic.getOldestUnreadMillis()).orElse(Duration.ZERO).toMillis() / 1e3);
+    }
+
+    private Optional<Duration> since(long millis) {
+        return millis == 0 ? Optional.empty() : Optional.of(Duration.ofMillis(Math.max(0, group.atMillis() - millis)));
+    }
+
+    /** Returns the row as if the consumer group read only this topic, as far as the broker reports topics separately. */
+    GroupStatsSample narrowedTo(String topic) {
+        if (group.figures().isEmpty()) {
+            return this;
+        }
+        GroupFigures.Builder only = figures().toBuilder().clearRefusedFilters();
+        figures().getRefusedFiltersList().stream()
+                .filter(filter -> filter.getTopic().equals(topic))
+                .forEach(only::addRefusedFilters);
+        in(topic).ifPresent(part -> {
+            only.clearByTopic().addByTopic(part).setLag(part.getLag()).setInFlight(part.getInFlight());
+            only.setOldestUnreadMillis(part.getOldestUnreadMillis());
+            if (part.hasDone()) {
+                only.setDone(part.getDone()).setDeletedUnread(part.getDeletedUnread());
+            }
+        });
+        return new GroupStatsSample(
+                new ListedGroup(name(), group.pause(), Optional.of(only.build()), group.atMillis()), brokerGroup);
+    }
+
+    public Optional<GroupTopicFigures> in(String topic) {
+        return figures().getByTopicList().stream()
+                .filter(part -> part.getTopic().equals(topic))
+                .findFirst();
+    }
+}

@@ -1,0 +1,129 @@
+package io.argosy.admin.health;
+
+import io.argosy.client.ClusterDescription.Group;
+import io.argosy.client.ClusterDescription.Replica;
+import io.argosy.proto.v1.DescribeReplicaResponse;
+import io.argosy.proto.v1.MemberInfo;
+import io.argosy.proto.v1.PeerProgress;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The observed status of one replica.
+ *
+ * @param group its broker group, as reported by a name server or broker
+ * @param own the replica's own status, if it responded
+ * @param problem why the replica could not be queried; empty if it responded
+ */
+public record ObservedReplica(Group group, Replica replica, Optional<DescribeReplicaResponse> own, String problem) {
+
+    public String name() {
+        return group.name() + "/" + replica.replicaId();
+    }
+
+    /** Returns the status reported by the broker group's leader, or empty if no leader responded. */
+    static Optional<DescribeReplicaResponse> leaderOf(Group group, List<ObservedReplica> all) {
+        return all.stream()
+                .filter(each -> each.group.equals(group))
+                .flatMap(each -> each.own.stream())
+                .filter(NoLeaderDiagnosis::leads)
+                .findFirst();
+    }
+
+    /**
+     * Returns the leader's ID. The replicas' own reports take precedence, because name servers learn of a lost leader
+     * late.
+     */
+    public static Optional<Integer> leaderId(Group group, List<ObservedReplica> all) {
+        List<DescribeReplicaResponse> answers = all.stream()
+                .filter(each -> each.group.equals(group))
+                .flatMap(each -> each.own.stream())
+                .filter(own -> !NoLeaderDiagnosis.isEmpty(own))
+                .toList();
+        if (answers.isEmpty()) {
+            return group.leaderId();
+        }
+        return leaderOf(group, all)
+                .map(DescribeReplicaResponse::getReplicaId)
+                .or(() -> answers.stream()
+                        .map(DescribeReplicaResponse::getLeaderId)
+                        .filter(id -> id != 0)
+                        .findFirst());
+    }
+
+    /** Returns the replica's replication progress as seen by the leader, or empty if it is not a learner. */
+    Optional<PeerProgress> learner(DescribeReplicaResponse leader) {
+        boolean learner = member(leader, replica.replicaId())
+                .filter(member -> !member.getVoter())
+                .isPresent();
+        return progress(leader, replica.replicaId()).filter(peer -> learner);
+    }
+
+    /**
+     * Returns the milliseconds since the replica last responded to its leader, if the leader considers it unresponsive.
+     */
+    public Optional<Long> silence(List<ObservedReplica> all) {
+        return leaderOf(group, all)
+                .flatMap(leader -> progress(leader, replica.replicaId()))
+                .filter(PeerProgress::getSilent)
+                .map(PeerProgress::getSilentMillis);
+    }
+
+    /**
+     * Returns whether the replica is unreachable both from here and from its leader (or, without a leader, the name
+     * server). Otherwise the fault may be in this machine's network.
+     */
+    boolean isDown(List<ObservedReplica> all) {
+        return own.isEmpty()
+                && !problem.startsWith(ClusterSecretCheck.DIFFERS)
+                && (leaderOf(group, all).isPresent() ? silence(all).isPresent() : !replica.connected());
+    }
+
+    /**
+     * Builds a health issue about this replica.
+     *
+     * @param rest the description that follows the replica's name
+     */
+    HealthIssue issue(HealthIssueKind kind, String rest) {
+        return new HealthIssue(kind, name(), "replica " + name() + rest);
+    }
+
+    public boolean isDamaged() {
+        return own.filter(o -> o.getDamageCount() > 0).isPresent();
+    }
+
+    /**
+     * Returns whether the replica's store differs from the one registered for its ID, because its directory was emptied
+     * or its disk replaced.
+     */
+    boolean lostItsStore(List<ObservedReplica> all) {
+        Optional<MemberInfo> member = leaderOf(group, all).flatMap(leader -> member(leader, replica.replicaId()));
+        return own.isPresent()
+                && member.filter(known -> !known.getStoreUuid().equals(own.get().getStoreUuid()))
+                        .isPresent();
+    }
+
+    public String role(List<ObservedReplica> all) {
+        if (own.isPresent()) {
+            // A new replica that is still replaying the log does not know yet that it is a learner.
+            return leaderOf(group, all).flatMap(this::learner).isPresent()
+                    ? "LEARNER"
+                    : own.get().getRole();
+        }
+        return leaderId(group, all).filter(id -> id == replica.replicaId()).isPresent() ? "LEADER" : "?";
+    }
+
+    /** Returns a member as listed in a replica's status. */
+    public static Optional<MemberInfo> member(DescribeReplicaResponse seen, int id) {
+        return seen.getMembersList().stream()
+                .filter(member -> member.getReplicaId() == id)
+                .findFirst();
+    }
+
+    /** Returns a peer's replication progress from a replica's status. Meaningful only if that replica is the leader. */
+    public static Optional<PeerProgress> progress(DescribeReplicaResponse seen, int id) {
+        return seen.getPeersList().stream()
+                .filter(peer -> peer.getReplicaId() == id)
+                .findFirst();
+    }
+}

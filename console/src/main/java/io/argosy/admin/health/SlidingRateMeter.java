@@ -1,0 +1,72 @@
+package io.argosy.admin.health;
+
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.Iterator;
+import java.util.List;
+import java.util.OptionalDouble;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+
+/** Computes the rates of two counters over a sliding window of about one minute. Not thread-safe. */
+public final class SlidingRateMeter {
+
+    private static final long OVER_MILLIS = TimeUnit.SECONDS.toMillis(60);
+
+    private record Sample(long millis, long one, long other) {}
+
+    private final Deque<Sample> samples = new ArrayDeque<>();
+
+    public void add(long nowMillis, long one, long other) {
+        Sample last = samples.peekLast();
+        if (last != null && (one < last.one || other < last.other || nowMillis <= last.millis)) {
+            samples.clear(); // Restart the window: offsets were rewound, the topic was re-created, or the clock was
+            // set back.
+        }
+        samples.addLast(new Sample(nowMillis, one, other));
+        // Drop the oldest sample only if the others still span the window, whatever the sampling interval.
+        while (samples.size() > 2 && nowMillis - second().millis >= OVER_MILLIS) {
+            samples.removeFirst();
+        }
+    }
+
+    private Sample second() {
+        Iterator<Sample> all = samples.iterator();
+        all.next();
+        return all.next();
+    }
+
+    /** Discards all samples, so that the measurement starts again. */
+    public void reset() {
+        samples.clear();
+    }
+
+    /** Returns the first counter's rate per second, or empty until there are two samples. */
+    public OptionalDouble firstRate() {
+        return rate(samples.isEmpty() ? 0 : samples.getLast().one - samples.getFirst().one);
+    }
+
+    public OptionalDouble secondRate() {
+        return rate(samples.isEmpty() ? 0 : samples.getLast().other - samples.getFirst().other);
+    }
+
+    /** Returns the time that the samples span. */
+    public double seconds() {
+        return samples.isEmpty() ? 0 : (samples.getLast().millis - samples.getFirst().millis) / 1e3;
+    }
+
+    /** Returns the sum of the rates, or empty if the list is empty or any rate is unknown. */
+    public static <T> OptionalDouble sum(List<T> all, Function<T, OptionalDouble> rate) {
+        return all.isEmpty() || all.stream().anyMatch(each -> rate.apply(each).isEmpty())
+                ? OptionalDouble.empty()
+                : OptionalDouble.of(all.stream()
+                        .mapToDouble(each -> rate.apply(each).orElseThrow())
+                        .sum());
+    }
+
+    private OptionalDouble rate(long risen) {
+        return samples.size() < 2
+                ? OptionalDouble.empty()
+                : OptionalDouble.of(risen * 1000.0 / (samples.getLast().millis - samples.getFirst().millis));
+    }
+}

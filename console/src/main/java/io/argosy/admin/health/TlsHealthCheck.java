@@ -1,0 +1,83 @@
+package io.argosy.admin.health;
+
+import io.argosy.proto.v1.DescribeReplicaResponse;
+import io.argosy.proto.v1.EncryptionInfo;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+
+/** Reports servers that accept plaintext connections or whose TLS certificates expire soon. */
+final class TlsHealthCheck {
+
+    /** The warning period before a certificate expires, for servers that report no renewal time. */
+    private static final long WARN_SECONDS = Duration.ofDays(14).toSeconds();
+
+    private final Map<String, EncryptionInfo> servers = new TreeMap<>();
+    private final boolean checksUsers;
+
+    TlsHealthCheck(List<ObservedReplica> seen) {
+        for (ObservedReplica each : seen) {
+            each.own().ifPresent(own -> {
+                servers.put(each.name(), own.getEncryption());
+                own.getNameServersList().stream()
+                        .filter(server -> server.getState().equals("REGISTERED"))
+                        .forEach(server -> servers.put("name server " + server.getAddress(), server.getEncryption()));
+            });
+        }
+        checksUsers =
+                seen.stream().flatMap(each -> each.own().stream()).anyMatch(DescribeReplicaResponse::getChecksUsers);
+    }
+
+    List<String> plaintext() {
+        List<String> notes = new ArrayList<>();
+        String open = serverNames(server -> !server.getPeersRequired());
+        if (!open.isEmpty()) {
+            notes.add(open + " still accepts connections from servers that use self-signed certificates or plaintext."
+                    + " Once all servers run this version, set 'peer.tls: required' there");
+        }
+        String plaintext = checksUsers ? serverNames(server -> !server.getClientsRequired()) : "";
+        if (!plaintext.isEmpty()) {
+            notes.add("clients with access keys can connect to " + plaintext
+                    + " in plaintext, which exposes their request signatures; once all clients use TLS, set 'client.tls:"
+                    + " required' there");
+        }
+        return notes;
+    }
+
+    List<String> certificates() {
+        List<String> notes = new ArrayList<>();
+        servers.forEach((name, server) -> {
+            if (needsRenewal(server)) {
+                notes.add("the certificate that " + name + " presents to clients "
+                        + ends(server.getCertificateSeconds()) + ": replace its files; no restart is needed");
+            }
+        });
+        return notes;
+    }
+
+    private static boolean needsRenewal(EncryptionInfo server) {
+        return server.hasRenewSeconds()
+                ? server.getRenewSeconds() < 0
+                : server.hasCertificateSeconds() && server.getCertificateSeconds() < WARN_SECONDS;
+    }
+
+    private static String ends(long seconds) {
+        Duration left = Duration.ofSeconds(seconds);
+        if (left.isNegative()) {
+            return "has expired";
+        }
+        return "expires in " + (left.toDays() < 2 ? left.toHours() + " hours" : left.toDays() + " days");
+    }
+
+    private String serverNames(Predicate<EncryptionInfo> which) {
+        return String.join(
+                ", ",
+                servers.entrySet().stream()
+                        .filter(server -> which.test(server.getValue()))
+                        .map(Map.Entry::getKey)
+                        .toList());
+    }
+}

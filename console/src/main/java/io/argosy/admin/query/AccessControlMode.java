@@ -1,0 +1,39 @@
+package io.argosy.admin.query;
+
+import io.argosy.proto.v1.AccessMode;
+import io.argosy.proto.v1.ClusterSettings;
+import java.util.Locale;
+
+/** The access control mode, which determines whether permissions are enforced. The strictest mode comes last. */
+public enum AccessControlMode {
+    OFF(AccessMode.ACCESS_MODE_OFF, "every client may do everything"),
+    LOG(
+            AccessMode.ACCESS_MODE_LOG,
+            "every client may do everything, and 'argosy acl missing' lists the requests that mode"
+                    + " 'on' would reject"),
+    ON(AccessMode.ACCESS_MODE_ON, "clients need an access key, and may do what was granted to their user");
+
+    public final AccessMode wireMode;
+    public final String meaning;
+
+    AccessControlMode(AccessMode wireMode, String meaning) {
+        this.wireMode = wireMode;
+        this.meaning = meaning;
+    }
+
+    public static AccessControlMode of(ClusterSettings settings) {
+        return of(settings.getAccess());
+    }
+
+    public static AccessControlMode of(AccessMode told) {
+        return switch (told) {
+            case ACCESS_MODE_OFF -> OFF;
+            case ACCESS_MODE_LOG -> LOG;
+            case ACCESS_MODE_ON, UNRECOGNIZED -> ON;
+        };
+    }
+
+    public String word() {
+        return name().toLowerCase(Locale.ROOT);
+    }
+}

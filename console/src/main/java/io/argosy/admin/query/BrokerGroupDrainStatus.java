@@ -1,0 +1,233 @@
+package io.argosy.admin.query;
+
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.format.ControlCharEscaper;
+import io.argosy.admin.format.OutputFields;
+import io.argosy.admin.format.TextFormatting;
+import io.argosy.client.ClusterDescription.Group;
+import io.argosy.client.internal.admin.BrokerGroupAdmin.ListedGroup;
+import io.argosy.proto.v1.DescribeLeftRequest;
+import io.argosy.proto.v1.DescribeLeftResponse;
+import io.argosy.proto.v1.GroupFigures;
+import io.argosy.proto.v1.HeldTopic;
+import io.argosy.proto.v1.Left;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.BinaryOperator;
+import java.util.stream.Collectors;
+
+/**
+ * The data and dependencies that prevent the removal of a broker group, collected from its leader and from the other
+ * broker groups.
+ *
+ * @param kept the number of stored messages, read or unread
+ * @param deleted the deleted topics that could still be restored
+ * @param passed the producers whose sends it still forwards, with the age of their last send; these do not prevent the
+ *     removal
+ */
+public record BrokerGroupDrainStatus(
+        String brokerGroup,
+        boolean leaving,
+        List<Left> items,
+        long kept,
+        List<HeldTopic> deleted,
+        SortedMap<String, Duration> passed) {
+
+    private static final int PRODUCERS_SHOWN = 10;
+    private static final int TOPICS_SHOWN = 10;
+
+    private static GroupFigures figures(ListedGroup group) {
+        return group.figures()
+                .orElseThrow(() -> CommandFailure.unreachable(
+                        "cannot check the consumer groups of another broker group, because that broker group has"
+                                + " no leader; check 'argosy raft status' and try again"));
+    }
+
+    /**
+     * Determines what remains in the broker group.
+     *
+     * @throws CommandFailure if any broker group cannot be queried
+     */
+    public static BrokerGroupDrainStatus in(Group group, List<Group> all, AdminClient admin) {
+        DescribeLeftResponse own =
+                admin.ask(group, stub -> stub.describeLeft(DescribeLeftRequest.getDefaultInstance()));
+        Set<String> elsewhere = new HashSet<>();
+        Map<String, Set<String>> readers = new HashMap<>();
+        Set<String> unstarted = new TreeSet<>(own.getUnstartedGroupsList());
+        for (Group other : all) {
+            if (other.name().equals(group.name())) {
+                continue;
+            }
+            if (!other.leaving()) {
+                admin.at(other).topics().forEach(topic -> elsewhere.add(topic.getName()));
+            }
+            for (ListedGroup listed : admin.at(other).groups("", true)) {
+                GroupFigures reader = figures(listed);
+                if (reader.getTopicsCount() > 0 || reader.getClients() > 0) {
+                    unstarted.remove(reader.getName());
+                }
+                reader.getTopicsList()
+                        .forEach(topic -> readers.computeIfAbsent(topic, first -> new TreeSet<>())
+                                .add(reader.getName()));
+            }
+        }
+        List<Left> items = new ArrayList<>(own.getLeftList());
+        for (HeldTopic topic : own.getTopicsList()) {
+            Left.Builder about = Left.newBuilder().setTopic(topic.getName());
+            if (!elsewhere.contains(topic.getName())
+                    && !items.contains(about.setKind(Left.Kind.FIFO_TOPIC).build())) {
+                items.add(about.setKind(Left.Kind.ONLY_PLACE).build());
+            }
+            about.setKind(Left.Kind.UNREAD).setCount(topic.getMessages());
+            for (String reader : readers.getOrDefault(topic.getName(), Set.of())) {
+                if (topic.getMessages() > 0 && !topic.getReadersList().contains(reader)) {
+                    items.remove(about.clearGroup()
+                            .build()); // Replace the "no consumer group reads it" entry, because the topic is read in
+                    // another broker group.
+                    items.add(about.setGroup(reader).build());
+                }
+            }
+        }
+        long kept =
+                own.getTopicsList().stream().mapToLong(HeldTopic::getMessages).sum();
+        if (kept > 0) {
+            unstarted.forEach(name -> items.add(Left.newBuilder()
+                    .setKind(Left.Kind.UNSTARTED)
+                    .setGroup(name)
+                    .setCount(kept)
+                    .build()));
+        }
+        return new BrokerGroupDrainStatus(
+                group.name(), own.getLeaving(), items, kept, own.getDeletedTopicsList(), passed(group, admin));
+    }
+
+    /** Collects the forwarded producers from all replicas, because each replica forwards sends independently. */
+    private static SortedMap<String, Duration> passed(Group group, AdminClient admin) {
+        SortedMap<String, Duration> passed = new TreeMap<>();
+        admin.describeAll(group).stream()
+                .flatMap(replica -> replica.getPassedProducersList().stream())
+                .forEach(producer -> passed.merge(
+                        producer.getClientId(),
+                        Duration.ofMillis(producer.getAgeMillis()),
+                        BinaryOperator.minBy(Comparator.naturalOrder())));
+        return passed;
+    }
+
+    /** Returns a warning about producers that still send to the broker group, if there are any. */
+    public Optional<String> warning() {
+        if (passed.isEmpty()) {
+            return Optional.empty();
+        }
+        String producers = passed.entrySet().stream()
+                .sorted(Map.Entry.comparingByValue())
+                .limit(PRODUCERS_SHOWN)
+                .map(last -> System.lineSeparator() + "  " + ControlCharEscaper.shown(last.getKey()) + ", last "
+                        + last.getValue().toSeconds() + " s ago")
+                .collect(Collectors.joining());
+        return Optional.of("warning: " + brokerGroup + " still forwards the sends of "
+                + TextFormatting.count(passed.size(), "producer")
+                + ". Restart Node.js producers: they never refresh their route, so they fail once the broker"
+                + " group is removed. Go and Rust producers switch within 30 s of the removal." + producers);
+    }
+
+    /** Describes the data that does not prevent the removal but is deleted by it, if there is any. */
+    public Optional<String> loss() {
+        List<String> lost = new ArrayList<>();
+        if (kept > 0) {
+            lost.add(TextFormatting.count(kept, "message")
+                    + " that all consumer groups have read, but that could still be replayed");
+        }
+        if (!deleted.isEmpty()) {
+            lost.add(TextFormatting.count(deleted.size(), "deleted topic") + " that could still be restored: "
+                    + deleted.stream()
+                            .sorted(Comparator.comparingLong(HeldTopic::getMessages)
+                                    .reversed())
+                            .limit(TOPICS_SHOWN)
+                            .map(topic ->
+                                    topic.getName() + " with " + TextFormatting.count(topic.getMessages(), "message"))
+                            .collect(Collectors.joining(", "))
+                    + (deleted.size() > TOPICS_SHOWN ? ", and more that 'argosy topic list --deleted' shows" : ""));
+        }
+        return lost.isEmpty() ? Optional.empty() : Optional.of("this deletes " + String.join(", and ", lost));
+    }
+
+    public OutputFields<Left> fields() {
+        return new OutputFields<Left>()
+                .json("kind", left -> left.getKind().name().toLowerCase(Locale.ROOT))
+                .jsonIfSet("topic", Left::getTopic)
+                .jsonIfSet("group", Left::getGroup)
+                .json("count", Left::getCount)
+                .json("more", Left::getMore)
+                .json("until", left -> until(left).map(Instant::toString))
+                .json("text", this::text);
+    }
+
+    private static Optional<Instant> until(Left left) {
+        return Optional.of(left.getUntilMillis())
+                .filter(millis -> millis > 0)
+                .map(millis -> Instant.ofEpochMilli(millis).truncatedTo(ChronoUnit.SECONDS));
+    }
+
+    /** Describes the remaining items, one per line. */
+    public String text() {
+        return items.stream().map(left -> "  " + text(left)).collect(Collectors.joining(System.lineSeparator()));
+    }
+
+    /** Describes one remaining item and how to resolve it. */
+    private String text(Left left) {
+        String here = " --broker-group " + brokerGroup;
+        String topic = "topic " + left.getTopic();
+        String until = until(left).map(Instant::toString).orElse("?");
+        return switch (left.getKind()) {
+            case UNREAD ->
+                TextFormatting.count(left.getCount(), "message") + " of " + topic
+                        + (left.getGroup().isEmpty()
+                                ? " that no consumer group reads. Consume them, or run: argosy topic delete "
+                                        + left.getTopic() + here
+                                : " that " + left.getGroup() + " has not read. Wait, or: argosy group seek "
+                                        + left.getGroup() + " " + left.getTopic() + " --to-latest" + here);
+            case UNSTARTED ->
+                TextFormatting.count(left.getCount(), "message") + " that " + left.getGroup()
+                        + " may need, because that consumer group has not subscribed to a topic yet. Start its"
+                        + " consumers, delete the consumer group, or run: argosy group alter " + left.getGroup()
+                        + " --from latest";
+            case DELAYED ->
+                TextFormatting.count(left.getCount(), "delayed message") + ", the last one due at " + until
+                        + (left.getMore() ? " or later" : "") + ". Wait, or recall them: argosy timer list";
+            case TRANSACTIONS ->
+                (left.getMore() ? "at least " : "") + TextFormatting.count(left.getCount(), "open transaction")
+                        + ". Wait, or commit or roll them back: argosy txn list";
+            case LETTERS ->
+                TextFormatting.count(left.getCount(), "dead letter") + " of " + left.getGroup()
+                        + ": argosy dlq redrive " + left.getGroup() + " --only-this-group, or: argosy topic delete "
+                        + left.getTopic() + here;
+            case FIFO_TOPIC ->
+                topic + " is a FIFO topic and cannot move to another broker group. Delete the topic once it has"
+                        + " been consumed. Alternatively, keep the broker group and move it to other machines:"
+                        + " argosy raft replace";
+            case ONLY_PLACE ->
+                topic + " has no queues in a remaining broker group: argosy broker-group drain " + brokerGroup;
+            case HOME ->
+                "this is the home broker group, which handles changes to users and permissions. Select"
+                        + " another home: argosy cluster home OTHER";
+            case OLD_ROUTES ->
+                TextFormatting.count(left.getCount(), "producer") + " may have old routes until " + until;
+            case KIND_UNSPECIFIED, UNRECOGNIZED ->
+                "data that this version of argosy does not recognize; upgrade the CLI for details";
+        };
+    }
+}

@@ -1,0 +1,69 @@
+package io.argosy.admin.query;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.BrokerGroupFanOut;
+import io.argosy.admin.BrokerGroupFanOut.GroupResult;
+import io.argosy.admin.format.JsonDocuments;
+import io.argosy.admin.format.OutputFields;
+import io.argosy.proto.v1.CountTimersRequest;
+import io.argosy.proto.v1.CountTimersResponse;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Counts the pending delayed messages in {@code count} consecutive intervals of length {@code per}. */
+public record CountDelayedMessages(Duration per, int count) implements ClusterQuery.Admin<CountDelayedMessages.Result> {
+
+    public record IntervalCount(String from, long messages) {}
+
+    public static final OutputFields<IntervalCount> LINES = new OutputFields<IntervalCount>()
+            .both("FROM", "from", IntervalCount::from)
+            .both("MESSAGES", "messages", IntervalCount::messages);
+
+    public record Result(List<IntervalCount> lines, long all) implements QueryResult {
+        /** The messages that are due after the last interval. */
+        public long later() {
+            // Older brokers count recalled messages in the intervals, but not in the total.
+            return Math.max(
+                    0, all - lines.stream().mapToLong(IntervalCount::messages).sum());
+        }
+
+        @Override
+        public String kind() {
+            return "Timers";
+        }
+
+        @Override
+        public ObjectNode json() {
+            ObjectNode body = JsonDocuments.object().put("all", all);
+            body.set("counts", LINES.array(lines));
+            return body.put("later", later());
+        }
+    }
+
+    @Override
+    public Result run(AdminClient admin, BrokerGroupFanOut each) {
+        CountTimersRequest request = CountTimersRequest.newBuilder()
+                .setSpanMillis(per.toMillis())
+                .setBuckets(count)
+                .build();
+        long[] counts = new long[count];
+        long all = 0;
+        long fromMillis = 0;
+        for (GroupResult<CountTimersResponse> part : each.ask(admin, stub -> stub.countTimers(request))) {
+            all += part.answer().getAll();
+            fromMillis = part.answer().getFromMillis();
+            for (int i = 0; i < part.answer().getCountsCount(); i++) {
+                counts[i] += part.answer().getCounts(i);
+            }
+        }
+        List<IntervalCount> lines = new ArrayList<>();
+        for (int i = 0; i < count; i++) {
+            lines.add(new IntervalCount(
+                    Instant.ofEpochMilli(fromMillis + i * per.toMillis()).toString(), counts[i]));
+        }
+        return new Result(lines, all);
+    }
+}

@@ -1,0 +1,55 @@
+package io.argosy.admin.query;
+
+import io.argosy.admin.ClusterConnectionConfig;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.MissingTopicErrors;
+import io.argosy.admin.RetryingClusterClient;
+import io.argosy.admin.TopicBrowser;
+import io.argosy.client.ArgosyException;
+import io.argosy.client.ReceivedMessage;
+import io.argosy.wire.name.ResourceNames;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+
+/** Reads the messages that are currently in a consumer group's dead-letter queue. */
+public final class DeadLetterQueueReader {
+
+    private DeadLetterQueueReader() {}
+
+    /**
+     * Reads the dead-letter queue from the given start position.
+     *
+     * @param wantsMore receives each message, and returns whether to continue
+     */
+    public static void read(
+            ClusterConnectionConfig access,
+            String group,
+            TopicBrowser.StartPosition start,
+            Predicate<ReceivedMessage> wantsMore) {
+        try (RetryingClusterClient client = access.client();
+                TopicBrowser reading =
+                        new TopicBrowser(client, ResourceNames.DEAD_LETTER_PREFIX + group, Set.of(), start, null)) {
+            long heardNanos = System.nanoTime();
+            while (!reading.isFinished()) {
+                Optional<List<ReceivedMessage>> next = reading.next(Duration.ofMillis(500), true);
+                if (next.filter(letters -> !letters.isEmpty()).isPresent()) {
+                    heardNanos = System.nanoTime();
+                } else if (System.nanoTime() - heardNanos > access.timeout().toNanos()) {
+                    throw CommandFailure.unreachable(
+                            "the dead-letter queue cannot be read now: run 'argosy cluster status' to find the cause");
+                }
+                if (!next.orElse(List.of()).stream().allMatch(wantsMore)) {
+                    return;
+                }
+            }
+        } catch (ArgosyException.Refused e) {
+            if (e.code() != MissingTopicErrors.TOPIC_NOT_FOUND) {
+                throw e;
+            }
+            MissingTopicErrors.requireGroups(access);
+        }
+    }
+}

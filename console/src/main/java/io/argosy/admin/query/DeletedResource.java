@@ -1,0 +1,117 @@
+package io.argosy.admin.query;
+
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.BrokerGroupFanOut;
+import io.argosy.client.ClusterDescription.Group;
+import io.argosy.proto.v1.DeletedInfo;
+import io.argosy.wire.name.ShellQuoting;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+
+/** A deleted topic or consumer group that can still be restored, in one broker group. */
+public record DeletedResource(DeletedInfo info, Group where) {
+
+    /** Deletions in different broker groups within this time are assumed to come from one command. */
+    private static final long ONE_DELETION_MILLIS = Duration.ofMinutes(1).toMillis();
+
+    private static final long RESTORABLE_MILLIS = Duration.ofDays(1).toMillis();
+
+    private static final Comparator<DeletedResource> NEWEST_FIRST = Comparator.comparingLong(
+                    DeletedResource::untilMillis)
+            .thenComparingInt(deleted -> deleted.info.getId())
+            .reversed();
+
+    /** The type of a deleted resource. */
+    public enum Kind {
+        TOPIC("topic", "topic", "Topic"),
+        GROUP("group", "consumer group", "ConsumerGroup");
+
+        public final String command;
+        public final String words;
+        public final String json;
+
+        Kind(String command, String words, String json) {
+            this.command = command;
+            this.words = words;
+            this.json = json;
+        }
+
+        /** Returns the CLI command that restores the resource. */
+        public String undelete(String options, String name) {
+            return "argosy " + command + " undelete " + (options.isEmpty() ? "" : options + " ")
+                    + ShellQuoting.quoteLast(name);
+        }
+
+        /**
+         * Returns the end of a deletion message, which says how to restore the resource. {@code untilMillis} is 0 for a
+         * permanent deletion.
+         */
+        public String restoreHint(String name, long untilMillis) {
+            return untilMillis == 0
+                    ? ", permanently"
+                    : "; '" + undelete("", name) + "' restores it until " + time(untilMillis);
+        }
+
+        /**
+         * Returns the restorable deletions, newest first.
+         *
+         * @param name the resource's name, or empty for all
+         */
+        public List<DeletedResource> find(AdminClient admin, BrokerGroupFanOut each, String name) {
+
+            return each
+                    .query(admin, each.groups(admin), where -> admin.at(where).deleted(this == GROUP, name))
+                    .stream()
+                    .flatMap(part -> part.answer().stream().map(info -> new DeletedResource(info, part.group())))
+                    .sorted(NEWEST_FIRST)
+                    .toList();
+        }
+    }
+
+    /** Converts the deadline of an undo period to an instant, truncated to seconds for display. */
+    public static Instant time(long millis) {
+        return Instant.ofEpochMilli(millis).truncatedTo(ChronoUnit.SECONDS);
+    }
+
+    public long deletedMillis() {
+        return untilMillis() - RESTORABLE_MILLIS;
+    }
+
+    long untilMillis() {
+        return info.getUntilMillis();
+    }
+
+    /**
+     * Returns this deletion and the matching deletions in other broker groups. IDs differ between broker groups, so two
+     * deletions match if each is the closest in time to the other.
+     *
+     * @param all all deletions with this name
+     */
+    public List<DeletedResource> withItsOtherParts(List<DeletedResource> all) {
+        List<DeletedResource> parts = new ArrayList<>(List.of(this));
+        all.stream()
+                .map(DeletedResource::where)
+                .distinct()
+                .filter(other -> !other.equals(where))
+                .flatMap(other -> nearestIn(other, all).stream())
+                .filter(other -> other.nearestIn(where, all).equals(Optional.of(this)))
+                .forEach(parts::add);
+        parts.sort(Comparator.comparing(part -> part.where.name()));
+        return parts;
+    }
+
+    private Optional<DeletedResource> nearestIn(Group group, List<DeletedResource> all) {
+        return all.stream()
+                .filter(other -> other.where.equals(group) && apartFrom(other) <= ONE_DELETION_MILLIS)
+                .min(Comparator.comparingLong(this::apartFrom));
+    }
+
+    private long apartFrom(DeletedResource other) {
+        return Math.abs(untilMillis() - other.untilMillis());
+    }
+}

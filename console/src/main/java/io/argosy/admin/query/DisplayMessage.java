@@ -1,0 +1,242 @@
+package io.argosy.admin.query;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Timestamp;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.format.ColumnLayout;
+import io.argosy.admin.format.ControlCharEscaper;
+import io.argosy.admin.format.OutputFields;
+import io.argosy.client.ReceivedMessage;
+import io.argosy.proto.v1.FoundMessage;
+import io.argosy.proto.v2.Message;
+import io.argosy.proto.v2.SystemProperties;
+import io.argosy.wire.name.DeadLetterProperties;
+import io.argosy.wire.name.ResourceNames;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.time.Instant;
+import java.util.Base64;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * A found or received message, prepared for text and JSON output.
+ *
+ * @param offset the queue offset; empty for a pending delayed or transactional message
+ * @param due the delivery time of a pending delayed message
+ */
+public record DisplayMessage(
+        String id,
+        String topic,
+        String brokerGroup,
+        int queueId,
+        Optional<Long> offset,
+        Optional<Instant> due,
+        Instant storedAt,
+        Content content) {
+
+    /**
+     * The body and metadata of a message.
+     *
+     * @param attempt the delivery attempt, if the message was received
+     * @param text the body as text; empty if it is not valid UTF-8
+     * @param lacks the permission that the caller lacks to see the keys, properties and body; empty if there is none
+     */
+    public record Content(
+            Instant bornAt,
+            Optional<String> bornHost,
+            Optional<Integer> attempt,
+            Optional<String> tag,
+            Optional<String> messageGroup,
+            Optional<String> traceParent,
+            Collection<String> keys,
+            Map<String, String> properties,
+            ByteBuffer body,
+            Optional<String> text,
+            String lacks) {
+
+        public static final OutputFields<Content> FIELDS = new OutputFields<Content>()
+                .json("bornAt", Content::bornAt)
+                .json("bornHost", Content::bornHost)
+                .json("deliveryAttempt", Content::attempt)
+                .json("tag", Content::tag)
+                .json("messageGroup", Content::messageGroup)
+                .json("traceParent", Content::traceParent)
+                .json("keys", Content::keys)
+                .json("properties", Content::properties)
+                .json("body", content -> content.text.filter(text -> content.lacks.isEmpty()))
+                .json("bodyBase64", Content::base64)
+                .jsonIfSet("lacks", Content::lacks);
+
+        public static Content of(Message message, String lacks) {
+            SystemProperties system = message.getSystemProperties();
+            ByteBuffer body = message.getBody().asReadOnlyByteBuffer();
+            return new Content(
+                    at(system.getBornTimestamp()),
+                    Optional.of(system.getBornHost()),
+                    Optional.empty(),
+                    system.hasTag() ? Optional.of(system.getTag()) : Optional.empty(),
+                    system.hasMessageGroup() ? Optional.of(system.getMessageGroup()) : Optional.empty(),
+                    traceParent(message),
+                    system.getKeysList(),
+                    message.getUserPropertiesMap(),
+                    body,
+                    text(body),
+                    lacks);
+        }
+
+        /**
+         * Returns the trace context. RocketMQ gRPC clients use a system property, and the Argosy client the W3C
+         * {@code traceparent} user property.
+         */
+        private static Optional<String> traceParent(Message message) {
+            return Optional.of(message.getSystemProperties().getTraceContext())
+                    .filter(context -> !context.isEmpty())
+                    .or(() -> Optional.ofNullable(message.getUserPropertiesMap().get("traceparent")));
+        }
+
+        private static Instant at(Timestamp time) {
+            return Instant.ofEpochSecond(time.getSeconds(), time.getNanos());
+        }
+
+        private static Optional<String> text(ByteBuffer body) {
+            try {
+                return Optional.of(UTF_8.newDecoder().decode(body.duplicate()).toString());
+            } catch (CharacterCodingException e) {
+                return Optional.empty();
+            }
+        }
+
+        private Optional<String> base64() {
+            if (text.isPresent() || !lacks.isEmpty()) {
+                return Optional.empty();
+            }
+            byte[] bytes = new byte[body.remaining()];
+            body.duplicate().get(bytes);
+            return Optional.of(Base64.getEncoder().encodeToString(bytes));
+        }
+    }
+
+    public static final OutputFields<DisplayMessage> FIELDS = new OutputFields<DisplayMessage>()
+            .both("ID", "messageId", DisplayMessage::id)
+            .json("topic", DisplayMessage::topic)
+            .both(
+                    "BROKER GROUP",
+                    "brokerGroup",
+                    DisplayMessage::brokerGroup,
+                    ColumnLayout.PLAIN.at(4).leftOut(1))
+            .json("queueId", DisplayMessage::queueId)
+            .json("queueOffset", DisplayMessage::offset)
+            .json("waits", message -> message.isInQueue() ? Optional.empty() : Optional.of(true))
+            .json("parked", message -> Optional.of(true).filter(yes -> message.isParked()))
+            .json("due", DisplayMessage::due)
+            .both("STORED", "storedAt", DisplayMessage::storedAt)
+            .json(DisplayMessage::content, Content.FIELDS)
+            .column("KEYS", DisplayMessage::keys, ColumnLayout.SPARSE.leftOut(3))
+            .column(
+                    "QUEUE/OFFSET",
+                    message -> message.offset
+                            .map(offset -> message.queueId + "/" + offset)
+                            .orElseGet(message::place),
+                    ColumnLayout.PLAIN.leftOut(2))
+            .column("BODY", DisplayMessage::body, ColumnLayout.PLAIN.leftOut(4).wrapped());
+
+    public static DisplayMessage of(FoundMessage found, String brokerGroup) {
+        Message message = parse(found.getMessage());
+        return new DisplayMessage(
+                message.getSystemProperties().getMessageId(),
+                found.getTopic(),
+                brokerGroup,
+                found.getQueueId(),
+                found.hasOffset() ? Optional.of(found.getOffset()) : Optional.empty(),
+                found.hasDueMillis() ? Optional.of(Instant.ofEpochMilli(found.getDueMillis())) : Optional.empty(),
+                Instant.ofEpochMilli(found.getStoredMillis()),
+                Content.of(message, found.getLacks()));
+    }
+
+    public static DisplayMessage of(ReceivedMessage message) {
+        return new DisplayMessage(
+                message.messageId(),
+                message.topic(),
+                message.queue().group(),
+                message.queue().queueId(),
+                Optional.of(message.queueOffset()),
+                Optional.empty(),
+                message.storedAt(),
+                new Content(
+                        message.bornAt(),
+                        Optional.empty(),
+                        Optional.of(message.deliveryAttempt()),
+                        message.tag(),
+                        message.messageGroup(),
+                        Optional.empty(),
+                        message.keys(),
+                        message.properties(),
+                        message.bodyBuffer(),
+                        Content.text(message.bodyBuffer()),
+                        ""));
+    }
+
+    public static Message parse(ByteString bytes) {
+        try {
+            return Message.parseFrom(bytes);
+        } catch (InvalidProtocolBufferException e) {
+            throw CommandFailure.failed("cannot decode a message from the cluster: " + e.getMessage());
+        }
+    }
+
+    public boolean isInQueue() {
+        return offset.isPresent();
+    }
+
+    public boolean isParked() {
+        return !isInQueue() && due.isEmpty() && MessageTraceFormat.isParked(storedAt);
+    }
+
+    public boolean isDeadLetter() {
+        return ResourceNames.isDlqTopic(topic);
+    }
+
+    /** Returns a key that is equal for a message and its dead-letter and redriven copies. */
+    List<String> original() {
+        return List.of(brokerGroup, id, isDeadLetter() ? property(DeadLetterProperties.ORIGIN_TOPIC) : topic);
+    }
+
+    /** Describes where the message is, such as {@code queue 3, offset 120}. */
+    public String place() {
+        return offset.map(known -> "queue " + queueId + ", offset " + known)
+                .or(() -> due.map(time -> "scheduled for " + time))
+                .orElse(isParked() ? MessageTraceFormat.PARKED : "waiting for its transaction to commit");
+    }
+
+    public String keys() {
+        return String.join(", ", content.keys);
+    }
+
+    public String property(String name) {
+        return content.properties.getOrDefault(name, "?");
+    }
+
+    /** Returns the consumer's error text of a dead-letter message, or an empty string. */
+    public String failure() {
+        return content.properties.getOrDefault(DeadLetterProperties.FAILURE, "");
+    }
+
+    /** Returns the body for display, without escaping control characters. */
+    public String body() {
+        if (!content.lacks.isEmpty()) {
+            return "(not shown: requires permission to " + content.lacks + ")";
+        }
+        return content.text.orElseGet(() -> "(" + content.body.remaining() + " bytes that are not text)");
+    }
+
+    /** Returns the body as one line, with control characters escaped. */
+    public String bodyInLine() {
+        return ControlCharEscaper.shown(body());
+    }
+}

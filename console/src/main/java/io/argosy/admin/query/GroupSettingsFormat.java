@@ -1,0 +1,42 @@
+package io.argosy.admin.query;
+
+import io.argosy.admin.format.OutputFields;
+import io.argosy.proto.v1.GroupSettingsInfo;
+import io.argosy.proto.v1.IfAllFail;
+import java.time.Instant;
+import java.util.Optional;
+
+/** The JSON form of the settings of a consumer group. */
+public final class GroupSettingsFormat {
+
+    private GroupSettingsFormat() {}
+
+    public static final OutputFields<GroupSettingsInfo> FIELDS = new OutputFields<GroupSettingsInfo>()
+            .json("attempts", GroupSettingsInfo::getAttempts)
+            .json("delaysMillis", GroupSettingsInfo::getDelaysMillisList)
+            .json("from", settings -> settings.getStartsAtEnd() ? "latest" : "earliest")
+            .json("keepFiltersMillis", GroupSettingsInfo::getKeepFiltersMillis)
+            .json("ifAllFail", settings -> backsOff(settings) ? "wait" : "go-on")
+            .json("ackTimeoutMillis", settings -> reported(settings.getAckTimeoutMillis()))
+            .json("fifoAckTimeoutMillis", settings -> reported(settings.getFifoAckTimeoutMillis()))
+            .json("pausedUntil", settings -> paused(settings).map(GroupSettingsFormat::until))
+            .json("pauseReason", settings -> paused(settings).map(GroupSettingsInfo::getPauseReason));
+
+    /** Returns the settings if the consumer group is paused now. A pause expires by itself. */
+    public static Optional<GroupSettingsInfo> paused(GroupSettingsInfo settings) {
+        return Optional.of(settings).filter(any -> settings.getPausedUntilMillis() > System.currentTimeMillis());
+    }
+
+    public static Instant until(GroupSettingsInfo settings) {
+        return Instant.ofEpochMilli(settings.getPausedUntilMillis());
+    }
+
+    /** Returns the acknowledgement timeout, or empty for older brokers, which report 0. */
+    private static Optional<Long> reported(long ackTimeoutMillis) {
+        return ackTimeoutMillis == 0 ? Optional.empty() : Optional.of(ackTimeoutMillis);
+    }
+
+    public static boolean backsOff(GroupSettingsInfo settings) {
+        return settings.getIfAllFail() == IfAllFail.IF_ALL_FAIL_WAIT;
+    }
+}

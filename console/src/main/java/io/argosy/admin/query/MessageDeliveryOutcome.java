@@ -1,0 +1,136 @@
+package io.argosy.admin.query;
+
+import io.argosy.admin.format.OutputFields;
+import io.argosy.proto.v1.ExplainMessageResponse;
+import io.argosy.proto.v1.LifeEvent;
+import io.argosy.proto.v1.MessageFate;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * The delivery outcome of a message for one consumer group in one topic. A redrive stores another copy in the topic,
+ * and each copy has its own delivery state; this record summarizes them.
+ *
+ * @param fate the most relevant delivery state; the newest among equally relevant states
+ * @param deadLetters how often the message was dead-lettered
+ * @param failure the consumer's error text, if the last attempt failed
+ * @param wasDone whether the group acknowledged the message earlier, although its current state differs
+ * @param again whether the group has received the message and will receive it again
+ */
+public record MessageDeliveryOutcome(
+        MessageFate fate, long deadLetters, String failure, boolean wasDone, boolean again) {
+
+    private static final String UNREAD = "UNREAD";
+    private static final String IN_WORK = "IN_WORK";
+    private static final String COMES_AGAIN = "COMES_AGAIN";
+    private static final String DONE = "DONE";
+    private static final String DEAD_LETTER = "DEAD_LETTER";
+
+    public static final OutputFields<MessageDeliveryOutcome> FIELDS = new OutputFields<MessageDeliveryOutcome>()
+            .json(MessageDeliveryOutcome::fate, MessageTraceFormat.FATES)
+            .json("deadLetters", outcome -> Optional.of(outcome.deadLetters).filter(count -> count > 0))
+            .jsonIfSet("failure", MessageDeliveryOutcome::failure)
+            .json("wasDone", outcome -> Optional.of(true).filter(yes -> outcome.wasDone))
+            .json("again", outcome -> Optional.of(true).filter(yes -> outcome.again))
+            .json("text", MessageDeliveryOutcome::sentence);
+
+    /** Returns the outcomes, ordered by consumer group and topic. */
+    public static List<MessageDeliveryOutcome> of(ExplainMessageResponse life) {
+        Map<List<String>, List<MessageFate>> byReader = new LinkedHashMap<>();
+        for (MessageFate fate : life.getFatesList()) {
+            byReader.computeIfAbsent(List.of(fate.getGroup(), fate.getPlace().getTopic()), first -> new ArrayList<>())
+                    .add(fate);
+        }
+        return byReader.values().stream()
+                .map(fates -> of(fates, life.getEventsList()))
+                .toList();
+    }
+
+    private static MessageDeliveryOutcome of(List<MessageFate> fates, List<LifeEvent> events) {
+        MessageFate first = fates.get(0);
+        List<LifeEvent> steps = events.stream()
+                .filter(event -> event.getGroup().equals(first.getGroup()))
+                .toList();
+        List<String> states = fates.stream().map(MessageFate::getState).toList();
+        long deadLetters = states.stream().filter(DEAD_LETTER::equals).count();
+        boolean letterWaits = deadLetters
+                > steps.stream()
+                        .filter(step -> step.getWhat().equals("SENT_BACK"))
+                        .count();
+        MessageFate fate = newest(fates, Set.of(IN_WORK, COMES_AGAIN))
+                .or(() -> newest(fates, letterWaits ? Set.of(DONE, DEAD_LETTER) : Set.of(DONE)))
+                .or(() -> newest(fates, Set.of(UNREAD)))
+                .orElse(fates.get(fates.size() - 1));
+        String failure = steps.stream()
+                .filter(step -> step.getPlace().equals(fate.getPlace()))
+                .reduce((older, newer) -> newer)
+                .map(LifeEvent::getFailure)
+                .orElse("");
+        // After an offset rewind, only the events show the earlier acknowledgement.
+        boolean done = states.contains(DONE)
+                || steps.stream()
+                        .anyMatch(step -> step.getWhat().equals("ACKNOWLEDGED")
+                                && step.getPlace()
+                                        .getTopic()
+                                        .equals(fate.getPlace().getTopic()));
+        boolean isOpen = fate.getState().equals(IN_WORK) || fate.getState().equals(COMES_AGAIN);
+        return new MessageDeliveryOutcome(
+                fate,
+                deadLetters,
+                failure,
+                done && !fate.getState().equals(DONE),
+                states.contains(UNREAD) && !isOpen && (done || deadLetters > 0));
+    }
+
+    private static Optional<MessageFate> newest(List<MessageFate> fates, Set<String> states) {
+        return fates.stream().filter(each -> states.contains(each.getState())).reduce((older, newer) -> newer);
+    }
+
+    String topic() {
+        return fate.getPlace().getTopic();
+    }
+
+    /** Describes the outcome in full, such as {@code moved to the dead-letter queue 3 times}. */
+    public String sentence() {
+        boolean isLetter = fate.getState().equals(DEAD_LETTER);
+        String now = MessageTraceFormat.sentence(fate);
+        if (isLetter && deadLetters > 1) {
+            now = "moved to the dead-letter queue " + MessageTraceFormat.times(deadLetters);
+        } else if (again && fate.getState().equals(UNREAD)) {
+            now = "will be redelivered from " + MessageTraceFormat.place(fate.getPlace());
+        }
+        return now
+                + besides()
+                + (isLetter || deadLetters == 0
+                        ? ""
+                        : "; it was dead-lettered " + MessageTraceFormat.times(deadLetters));
+    }
+
+    /** Describes the outcome for a table cell, such as {@code billing: dead letter}. */
+    public String brief() {
+        String state = switch (fate.getState()) {
+            case UNREAD -> again ? "will be redelivered" : "not read yet";
+            case IN_WORK -> "in flight";
+            case COMES_AGAIN ->
+                fate.getAttempts() == 0
+                        ? "will be redelivered"
+                        : "failed " + MessageTraceFormat.times(fate.getAttempts());
+            case DONE -> "done";
+            case "UNWANTED" -> "filtered out";
+            case "PASSED_OVER" -> "skipped";
+            case DEAD_LETTER -> "dead letter" + (deadLetters == 1 ? "" : " " + MessageTraceFormat.times(deadLetters));
+            default -> fate.getState();
+        };
+        return fate.getGroup() + ": " + state + besides();
+    }
+
+    private String besides() {
+        return MessageTraceFormat.because(failure)
+                + (again && !fate.getState().equals(UNREAD) ? ", and will be redelivered" : "")
+                + (wasDone ? ", was acknowledged before" : "");
+    }
+}

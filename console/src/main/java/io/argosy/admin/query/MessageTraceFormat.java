@@ -1,0 +1,149 @@
+package io.argosy.admin.query;
+
+import io.argosy.admin.format.OutputFields;
+import io.argosy.proto.v1.LifeEvent;
+import io.argosy.proto.v1.MessageFate;
+import io.argosy.proto.v1.MessagePlace;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+
+/** Formats the events in a message's history, and its state in each consumer group, as text and JSON. */
+public final class MessageTraceFormat {
+
+    private static final OutputFields<MessagePlace> PLACE = new OutputFields<MessagePlace>()
+            .json("topic", MessagePlace::getTopic)
+            .json("queueId", MessagePlace::getQueueId)
+            .json("queueOffset", place -> place.hasOffset() ? Optional.of(place.getOffset()) : Optional.empty());
+
+    static final OutputFields<LifeEvent> EVENTS = new OutputFields<LifeEvent>()
+            .json("at", event -> time(event.getMillis()))
+            .json("what", LifeEvent::getWhat)
+            .json("logIndex", LifeEvent::getLogIndex)
+            .json("term", LifeEvent::getTerm)
+            .json(LifeEvent::getPlace, PLACE)
+            .json("to", event -> event.hasTo() ? Optional.of(PLACE.json(event.getTo())) : Optional.empty())
+            .jsonIfSet("group", LifeEvent::getGroup)
+            .jsonIfSet("client", LifeEvent::getClient)
+            .jsonIfSet("reason", LifeEvent::getReason)
+            .jsonIfSet("failure", LifeEvent::getFailure)
+            .json("last", event -> Optional.of(true).filter(last -> event.getLast()))
+            .json("attempt", event -> Optional.of(event.getAttempt()).filter(count -> count > 0))
+            .jsonIfSet("until", event -> until(event.getUntilMillis()))
+            .json(
+                    "majorityBy",
+                    event -> event.hasCommittedMillis()
+                            ? Optional.of(time(event.getCommittedMillis()))
+                            : Optional.empty())
+            .json("text", MessageTraceFormat::sentence);
+
+    static final OutputFields<MessageFate> FATES = new OutputFields<MessageFate>()
+            .json("name", MessageFate::getGroup)
+            .json("state", MessageFate::getState)
+            .json(MessageFate::getPlace, PLACE)
+            .jsonIfSet("client", MessageFate::getClient)
+            .json("attempts", fate -> Optional.of(fate.getAttempts()).filter(count -> count > 0))
+            .jsonIfSet("until", fate -> until(fate.getUntilMillis()))
+            .json("last", fate -> Optional.of(true).filter(last -> fate.getLast()))
+            .json("filters", fate -> Optional.of(fate.getFiltersList()).filter(filters -> !filters.isEmpty()))
+            .json("text", MessageTraceFormat::sentence);
+
+    public static final String PARKED = "its transaction is parked";
+
+    /** The advice for resolving a parked transaction. */
+    public static final String DECIDE = "commit it or roll it back; 'argosy txn list --parked' lists the transaction";
+
+    /** The age at which brokers report an open transaction as parked. */
+    public static final Duration PARKED_AFTER = Duration.ofSeconds(456);
+
+    private MessageTraceFormat() {}
+
+    public static String time(long millis) {
+        return Instant.ofEpochMilli(millis).toString();
+    }
+
+    private static String until(long millis) {
+        return millis == 0 ? "" : time(millis);
+    }
+
+    /** Returns whether a transaction opened at the given time counts as parked, according to this machine's clock. */
+    public static boolean isParked(Instant stored) {
+        return Duration.between(stored, Instant.now()).toMillis() > PARKED_AFTER.toMillis();
+    }
+
+    static String times(long count) {
+        return count + (count == 1 ? " time" : " times");
+    }
+
+    /** Formats a consumer's failure text as a parenthesized suffix. */
+    static String because(String failure) {
+        return failure.isEmpty() ? "" : " (" + failure + ")";
+    }
+
+    public static String place(MessagePlace place) {
+        return place.getTopic()
+                + (place.hasOffset() ? " (queue " + place.getQueueId() + ", offset " + place.getOffset() + ")" : "");
+    }
+
+    public static String sentence(LifeEvent event) {
+        String group = event.getGroup();
+        String until = until(event.getUntilMillis());
+        // Every event comes from the committed log, so it is replicated even if the commit time is unknown.
+        String safe = "; replicated to a majority"
+                + (event.hasCommittedMillis() ? " by " + time(event.getCommittedMillis()) : "");
+        return switch (event.getWhat()) {
+            case "STORED" -> "stored in " + place(event.getPlace()) + safe;
+            case "SENT_AGAIN" -> "retried by its producer and deduplicated";
+            case "WAITS_FOR_TIME" -> "scheduled for delivery at " + until + safe;
+            case "WAITS_FOR_COMMIT" -> "waiting for its transaction to commit" + safe;
+            case "CAME_DUE" -> "delivery time reached: stored in " + place(event.getPlace());
+            case "COMMITTED" -> "its transaction was committed: stored in " + place(event.getPlace());
+            case "WITHDRAWN" -> "recalled, or its transaction was rolled back: it is not delivered";
+            case "TAKEN" ->
+                group + ": delivered to " + event.getClient() + ", attempt " + event.getAttempt() + ", lease until "
+                        + until;
+            case "EXTENDED" -> group + ": " + event.getClient() + " extended the lease until " + until;
+            case "RETURNED" -> group + ": " + returned(event) + because(event.getFailure());
+            case "ACKNOWLEDGED" -> group + ": acknowledged";
+            case "DEAD_LETTER" ->
+                group + ": moved to the dead-letter queue, " + event.getReason() + because(event.getFailure());
+            case "SENT_BACK" -> group + ": redriven from the dead-letter queue to " + place(event.getTo());
+            case "WENT_BACK" -> group + ": offsets were reset, so it will be redelivered";
+            case "PASSED_OVER" -> group + ": skipped";
+            default -> (group.isEmpty() ? "" : group + ": ") + event.getWhat();
+        };
+    }
+
+    private static String returned(LifeEvent event) {
+        String what = event.getFailure().isEmpty() ? "failed or was released" : "failed";
+        if (event.getLast()) {
+            return what + ", with no attempts left";
+        }
+        return what + ", and will be redelivered"
+                + (event.getUntilMillis() == 0 ? "" : " at or after " + time(event.getUntilMillis()));
+    }
+
+    public static String sentence(MessageFate fate) {
+        String where = " " + place(fate.getPlace());
+        return switch (fate.getState()) {
+            case "UNREAD" -> "not yet read from" + where;
+            case "IN_WORK" ->
+                "in flight to " + fate.getClient() + " until " + time(fate.getUntilMillis()) + ", attempt "
+                        + fate.getAttempts();
+            case "COMES_AGAIN" ->
+                fate.getAttempts() == 0
+                        ? "will be redelivered because its consumer disconnected"
+                        : "failed " + times(fate.getAttempts())
+                                + (fate.getLast()
+                                        ? ", and is being moved to the dead-letter queue"
+                                        : ", and will be redelivered");
+            case "DONE" -> "acknowledged";
+            case "UNWANTED" ->
+                "filtered out: no filter of the consumer group matches (" + String.join("; ", fate.getFiltersList())
+                        + ")";
+            case "PASSED_OVER" -> "skipped by an offset reset";
+            case "DEAD_LETTER" -> "moved to the dead-letter queue";
+            default -> fate.getState();
+        };
+    }
+}

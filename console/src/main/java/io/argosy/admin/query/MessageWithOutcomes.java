@@ -1,0 +1,76 @@
+package io.argosy.admin.query;
+
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.format.ColumnLayout;
+import io.argosy.admin.format.OutputFields;
+import io.argosy.client.ClusterDescription.Group;
+import io.argosy.proto.v1.ExplainMessageRequest;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/**
+ * A message found by a search of all topics, with its delivery outcome in each consumer group.
+ *
+ * @param outcomes empty if they could not be determined
+ */
+public record MessageWithOutcomes(DisplayMessage message, Optional<List<MessageDeliveryOutcome>> outcomes) {
+
+    public static final OutputFields<MessageWithOutcomes> FIELDS = new OutputFields<MessageWithOutcomes>()
+            .column("ID", found -> found.message.id(), ColumnLayout.HANDLE.at(3))
+            .column("TOPIC", found -> found.message.topic())
+            .column("STORED", found -> found.message.storedAt(), ColumnLayout.PLAIN.leftOut(2))
+            .column("WHAT BECAME OF IT", MessageWithOutcomes::brief, ColumnLayout.PLAIN.wrapped())
+            .column(
+                    "BODY",
+                    found -> found.message.body(),
+                    ColumnLayout.PLAIN.leftOut(1).wrapped())
+            .json(MessageWithOutcomes::message, DisplayMessage.FIELDS)
+            .json("outcomes", found -> found.outcomes.map(MessageDeliveryOutcome.FIELDS::array));
+
+    /** Looks up the outcomes until the timeout, one message at a time because each lookup searches the log. */
+    public static List<MessageWithOutcomes> of(
+            List<DisplayMessage> messages, AdminClient admin, List<Group> asked, Duration patience) {
+        long endNanos = System.nanoTime() + patience.toNanos();
+        Map<String, Group> groups = asked.stream().collect(Collectors.toMap(Group::name, group -> group));
+        List<MessageWithOutcomes> all = new ArrayList<>();
+        for (DisplayMessage message : messages) {
+            Optional<List<MessageDeliveryOutcome>> outcomes = Optional.ofNullable(groups.get(message.brokerGroup()))
+                    .filter(group -> System.nanoTime() - endNanos < 0)
+                    .flatMap(group -> outcomes(message, admin, group));
+            all.add(new MessageWithOutcomes(message, outcomes));
+        }
+        return all;
+    }
+
+    private static Optional<List<MessageDeliveryOutcome>> outcomes(
+            DisplayMessage message, AdminClient admin, Group group) {
+        ExplainMessageRequest request =
+                ExplainMessageRequest.newBuilder().setMessageId(message.id()).build();
+        // The message is worth showing even if its broker group does not respond now.
+        return CommandFailure.unless(
+                        CommandFailure::isUnreachable, () -> admin.ask(group, stub -> stub.explainMessage(request)))
+                .filter(life -> !life.getPartial())
+                .map(life -> MessageDeliveryOutcome.of(life).stream()
+                        .filter(outcome -> outcome.topic().equals(message.topic()))
+                        .toList());
+    }
+
+    /** Summarizes the outcomes for a table cell. Brokers omit the consumer groups that the user may not describe. */
+    public String brief() {
+        if (!message.isInQueue()) {
+            return message.place();
+        }
+        if (message.isDeadLetter()) {
+            return "a dead letter" + MessageTraceFormat.because(message.failure());
+        }
+        return outcomes.map(known -> known.isEmpty()
+                        ? "not read by any consumer group that you may describe"
+                        : known.stream().map(MessageDeliveryOutcome::brief).collect(Collectors.joining("; ")))
+                .orElse("not known");
+    }
+}

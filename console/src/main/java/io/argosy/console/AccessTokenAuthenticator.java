@@ -1,0 +1,42 @@
+package io.argosy.console;
+
+import com.sun.net.httpserver.HttpExchange;
+import java.util.HexFormat;
+import java.util.Optional;
+import java.util.random.RandomGenerator;
+
+/**
+ * Authenticates browsers by the access token that the console prints at startup, for clusters without access control.
+ * Pages send the token in a header, which other sites cannot set. A cookie would leak, because browsers send cookies to
+ * every port of a host.
+ */
+final class AccessTokenAuthenticator {
+
+    /** The header that the console's pages send with every API request. */
+    static final String HEADER = "X-Argosy-Console";
+
+    private static final int TOKEN_BYTES = 16;
+
+    private final String token;
+
+    AccessTokenAuthenticator(RandomGenerator random) {
+        byte[] bytes = new byte[TOKEN_BYTES];
+        random.nextBytes(bytes);
+        this.token = HexFormat.of().formatHex(bytes);
+    }
+
+    String token() {
+        return token;
+    }
+
+    boolean accepts(HttpExchange exchange) {
+        return LoginSessionStore.equal(header(exchange), token);
+    }
+
+    /** Returns the token or session key from the request header, or an empty string. */
+    static String header(HttpExchange exchange) {
+        return Optional.ofNullable(exchange.getRequestHeaders().getFirst(HEADER))
+                .orElse("")
+                .strip();
+    }
+}

@@ -1,0 +1,230 @@
+package io.argosy.console;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.argosy.admin.format.JsonDocuments;
+import io.argosy.admin.health.AggregatedGroupStats;
+import io.argosy.admin.health.ConsumerGroupHealth;
+import io.argosy.admin.health.ConsumerGroupHealthRules;
+import io.argosy.admin.health.DeadLetterTotals;
+import io.argosy.admin.health.GroupMeasurements;
+import io.argosy.admin.health.GroupMeasurements.TopicRates;
+import io.argosy.admin.health.GroupStatsSample;
+import io.argosy.admin.health.HealthIssue;
+import io.argosy.admin.health.HealthIssueKind;
+import io.argosy.admin.health.SlidingRateMeter;
+import io.argosy.admin.query.DescribeCluster;
+import io.argosy.admin.query.ListTopics;
+import io.argosy.client.ClusterDescription;
+import io.argosy.wire.name.ResourceNames;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalDouble;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.function.Function;
+
+/**
+ * The console's latest snapshot of the cluster.
+ *
+ * @param atMillis when the snapshot was taken
+ * @param cluster the cluster status; empty if no server has responded yet
+ * @param letters the counts of all dead-letter queues, including those of deleted consumer groups
+ * @param lacks the warnings about broker groups that did not respond; empty if all responded
+ * @param problem why the latest poll failed; empty if it succeeded
+ * @param down whether the poll failed because no broker responds
+ */
+record CachedClusterSnapshot(
+        long atMillis,
+        Optional<Status> cluster,
+        List<TopicSummary> topics,
+        List<GroupSummary> groups,
+        List<DeadLetterTotals> letters,
+        Optional<String> lacks,
+        Optional<String> problem,
+        boolean down) {
+
+    static final CachedClusterSnapshot NOTHING = new CachedClusterSnapshot(
+            0, Optional.empty(), List.of(), List.of(), List.of(), Optional.empty(), Optional.empty(), false);
+
+    CachedClusterSnapshot {
+        topics = List.copyOf(topics);
+        groups = List.copyOf(groups);
+        letters = List.copyOf(letters);
+    }
+
+    /** Returns the same data, marked as stale because a poll failed. */
+    CachedClusterSnapshot withProblem(String why, boolean noBroker) {
+        return new CachedClusterSnapshot(atMillis, cluster, topics, groups, letters, lacks, Optional.of(why), noBroker);
+    }
+
+    /** Returns a copy with a newer cluster status, which may be available even if the other queries fail. */
+    CachedClusterSnapshot withCluster(Status status) {
+        return new CachedClusterSnapshot(atMillis, Optional.of(status), topics, groups, letters, lacks, problem, down);
+    }
+
+    List<HealthIssue> ofCluster() {
+        return cluster.map(Status::troubles).orElse(List.of());
+    }
+
+    /**
+     * Returns all health issues, most severe first. If no broker responds, that is the only issue, because the others
+     * may be outdated.
+     */
+    List<HealthIssue> issues() {
+        if (down) {
+            return List.of(new HealthIssue(HealthIssueKind.NO_BROKER, "", problem.orElseThrow()));
+        }
+        List<HealthIssue> all = new ArrayList<>(ofCluster());
+        if (all.stream().noneMatch(trouble -> trouble.kind().failsStatus())) {
+            problem.or(() -> lacks).ifPresent(why -> all.add(new HealthIssue(HealthIssueKind.NOT_KNOWN, "", why)));
+        }
+        all.addAll(ConsumerGroupHealthRules.of(
+                groups.stream().map(GroupSummary::facts).toList(), letters));
+        return HealthIssue.worstFirst(all);
+    }
+
+    /**
+     * Returns the snapshot restricted to the topics and consumer groups that a user may see.
+     *
+     * @param seen the cluster status as queried by that user
+     */
+    CachedClusterSnapshot restrictedTo(Status seen, Set<String> topicNames, Set<String> groupNames) {
+        return new CachedClusterSnapshot(
+                atMillis,
+                Optional.of(seen),
+                topics.stream()
+                        .filter(topic -> topicNames.contains(topic.name()))
+                        .toList(),
+                groups.stream()
+                        .filter(group -> groupNames.contains(group.name()))
+                        .toList(),
+                letters.stream()
+                        .filter(each -> topicNames.contains(ResourceNames.DEAD_LETTER_PREFIX + each.group()))
+                        .toList(),
+                lacks,
+                problem,
+                down);
+    }
+
+    /** Returns whether all broker groups reported statistics, which cluster-wide totals require. */
+    boolean isWhole() {
+        return lacks.isEmpty()
+                && topics.stream().allMatch(topic -> topic.messages.isPresent())
+                && groups.stream().allMatch(group -> group.facts.seen().known());
+    }
+
+    /**
+     * Sums a rate over topics or consumer groups, skipping new ones that have no rate yet. Empty if the snapshot is
+     * incomplete.
+     */
+    <T> OptionalDouble sum(List<T> all, Function<T, OptionalDouble> rate) {
+        return isWhole()
+                ? SlidingRateMeter.sum(
+                        all.stream()
+                                .filter(each -> rate.apply(each).isPresent())
+                                .toList(),
+                        rate)
+                : OptionalDouble.empty();
+    }
+
+    /** Returns the total number of dead-letter messages not yet redriven, or empty if it is unknown. */
+    OptionalLong waitingLetters() {
+        return lacks.isEmpty()
+                        && letters.stream().allMatch(each -> each.waiting().isPresent())
+                ? OptionalLong.of(
+                        letters.stream().mapToLong(DeadLetterTotals::known).sum())
+                : OptionalLong.empty();
+    }
+
+    Optional<GroupSummary> group(String name) {
+        return groups.stream().filter(group -> group.name().equals(name)).findFirst();
+    }
+
+    Optional<TopicSummary> topic(String name) {
+        return topics.stream().filter(topic -> topic.name().equals(name)).findFirst();
+    }
+
+    Optional<DeadLetterTotals> lettersOf(String group) {
+        return letters.stream().filter(each -> each.group().equals(group)).findFirst();
+    }
+
+    /**
+     * A topic, aggregated over its broker groups.
+     *
+     * @param row the listing of the topic in its first broker group
+     * @param messages the number of stored messages; empty if a broker group did not report it
+     * @param rate the incoming messages per second; empty until measured
+     */
+    record TopicSummary(
+            String name,
+            ListTopics.Row row,
+            List<String> brokerGroups,
+            int queues,
+            OptionalLong messages,
+            OptionalDouble rate,
+            MetricHistory past) {}
+
+    /**
+     * A consumer group, aggregated over all broker groups.
+     *
+     * @param facts the measurements from polling, without the group's description
+     * @param whole whether all broker groups responded
+     * @param rows one sample for each broker group in which the group has read
+     * @param speeds the rates for each broker group and topic
+     * @param letters the number of dead-letter messages not yet redriven; empty if unknown
+     */
+    record GroupSummary(
+            GroupMeasurements facts,
+            boolean whole,
+            List<GroupStatsSample> rows,
+            List<TopicRates> speeds,
+            OptionalLong letters,
+            List<String> topics,
+            MetricHistory past) {
+
+        String name() {
+            return facts.name();
+        }
+
+        /**
+         * Returns the group's health. It never counts as keeping up while a broker group is unreachable, because lag
+         * may be hidden there.
+         */
+        ConsumerGroupHealth state() {
+            ConsumerGroupHealth state = facts.state();
+            return whole || state != ConsumerGroupHealth.KEEPS ? state : ConsumerGroupHealth.UNKNOWN;
+        }
+
+        List<String> brokerGroups() {
+            return rows.stream().map(GroupStatsSample::brokerGroup).toList();
+        }
+
+        /** Returns the consumer group with its state and statistics limited to one topic. */
+        GroupSummary in(String topic) {
+            if (topics.equals(List.of(topic))) {
+                return this;
+            }
+            boolean toldApart = speeds.stream().noneMatch(speed -> speed.topic().isEmpty());
+            List<TopicRates> its = speeds.stream()
+                    .filter(speed -> toldApart && speed.topic().equals(topic))
+                    .toList();
+            AggregatedGroupStats seen = AggregatedGroupStats.inTopic(rows, topic);
+            return new GroupSummary(
+                    GroupMeasurements.of(name(), seen).measured(its), whole, rows, its, letters, topics, past);
+        }
+    }
+
+    /**
+     * The broker groups and health issues of the cluster.
+     *
+     * @param json the status document for the cluster page
+     */
+    record Status(List<ClusterDescription.Group> groups, List<HealthIssue> troubles, JsonNode json) {
+        static final Status HIDDEN = new Status(List.of(), List.of(), JsonDocuments.object());
+
+        static Status of(DescribeCluster.Result status) {
+            return new Status(status.cluster().groups(), status.health().troubles(), status.document());
+        }
+    }
+}

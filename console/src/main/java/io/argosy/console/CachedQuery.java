@@ -1,0 +1,48 @@
+package io.argosy.console;
+
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.query.ClusterQuery;
+import io.argosy.admin.query.QueryResult;
+import java.time.Duration;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Caches the result or failure of an expensive query for a few seconds. Thread-safe; concurrent callers wait for one
+ * execution.
+ */
+final class CachedQuery<R extends QueryResult> {
+
+    private static final long FRESH_NANOS = Duration.ofSeconds(4).toNanos();
+
+    private final ClusterQueryRunner reader;
+    private final ClusterQuery<R> query;
+    private final LongSupplier nanoClock;
+
+    private long atNanos;
+
+    /** Returns the last result, or throws the last failure; null before the first query. */
+    private @Nullable Supplier<R> last;
+
+    CachedQuery(ClusterQueryRunner reader, ClusterQuery<R> query, LongSupplier nanoClock) {
+        this.reader = reader;
+        this.query = query;
+        this.nanoClock = nanoClock;
+    }
+
+    synchronized R get() {
+        if (last == null || nanoClock.getAsLong() - atNanos > FRESH_NANOS) {
+            try {
+                R report = reader.report(query);
+                last = () -> report;
+            } catch (CommandFailure e) {
+                last = () -> {
+                    throw e;
+                };
+            }
+            atNanos = nanoClock.getAsLong();
+        }
+        return last.get();
+    }
+}

@@ -1,0 +1,343 @@
+package io.argosy.console;
+
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.health.AggregatedGroupStats;
+import io.argosy.admin.health.AggregatedGroupStats.MessageCounts;
+import io.argosy.admin.health.DeadLetterTotals;
+import io.argosy.admin.health.GroupMeasurements;
+import io.argosy.admin.health.GroupMeasurements.TopicRates;
+import io.argosy.admin.health.GroupStatsSample;
+import io.argosy.admin.health.HealthIssue;
+import io.argosy.admin.health.HealthIssueKind;
+import io.argosy.admin.health.SlidingRateMeter;
+import io.argosy.admin.query.CountDeadLetters;
+import io.argosy.admin.query.DescribeCaller;
+import io.argosy.admin.query.DescribeCluster;
+import io.argosy.admin.query.ListGroups;
+import io.argosy.admin.query.ListTopics;
+import io.argosy.console.CachedClusterSnapshot.GroupSummary;
+import io.argosy.console.CachedClusterSnapshot.TopicSummary;
+import io.argosy.proto.v1.AccessMode;
+import io.argosy.proto.v1.GroupFigures;
+import io.argosy.proto.v1.TopicFigures;
+import io.argosy.wire.name.ResourceNames;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalDouble;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Polls the cluster every few seconds on its own thread, so that pages load from a cached snapshot, and keeps a day of
+ * rate and lag history. A slow cluster is polled less often.
+ */
+final class ClusterPoller implements AutoCloseable {
+
+    private static final Logger log = LoggerFactory.getLogger(ClusterPoller.class);
+
+    /** The pause between polls as a multiple of the last poll's duration, which limits the load on the cluster. */
+    private static final int PAUSE_FACTOR = 10;
+
+    /** The maximum pause between polls, even if a poll is slow because a machine is down. */
+    private static final Duration PAUSE_MAX = Duration.ofSeconds(20);
+
+    /**
+     * The status query. It skips consumer groups, because the watcher's repeated samples give better results for them.
+     */
+    static final DescribeCluster STATUS = new DescribeCluster(false);
+
+    private final ClusterQueryRunner reader;
+    private final InstantSource clock;
+    private final Duration pause;
+    private final ScheduledExecutorService thread;
+    private final Map<String, MetricHistory> histories = new HashMap<>();
+    private final Map<String, SlidingRateMeter> rates = new HashMap<>();
+
+    /** The previous sample of each consumer group in each broker group. */
+    private final Map<String, GroupStatsSample> before = new HashMap<>();
+
+    /** The dead-letter and redrive statistics at the time of the last count, used to detect changes. */
+    private List<Object> letterSigns = List.of();
+
+    private List<DeadLetterTotals> lettersCounted = List.of();
+
+    private volatile CachedClusterSnapshot snapshot = CachedClusterSnapshot.NOTHING;
+    private volatile boolean guarded;
+
+    /**
+     * Whether the access control mode is known. Nothing is shown before that, because the token must not grant access
+     * if logins are required.
+     */
+    private boolean knowsAccess;
+
+    ClusterPoller(ClusterQueryRunner reader, InstantSource clock, Duration pause) {
+        this.reader = reader;
+        this.clock = clock;
+        this.pause = pause;
+        this.thread = Executors.newSingleThreadScheduledExecutor(task -> {
+            Thread looks = new Thread(task, "console-watcher");
+            looks.setDaemon(true);
+            return looks;
+        });
+    }
+
+    void start() {
+        thread.execute(this::round);
+    }
+
+    CachedClusterSnapshot snapshot() {
+        return snapshot;
+    }
+
+    /** Returns whether the cluster's access control mode is {@code log} or {@code on}. */
+    boolean requiresLogin() {
+        return guarded;
+    }
+
+    /** Schedules an immediate poll, so that a change appears promptly. */
+    void pollSoon() {
+        thread.execute(this::poll);
+    }
+
+    /**
+     * Restarts the rate measurement after an offset reset, so that skipped messages do not count as consumed.
+     */
+    void onOffsetReset(String group) {
+        thread.execute(() -> rates.forEach((key, rate) -> {
+            if (key.startsWith("group " + group + " ")) {
+                rate.reset();
+            }
+        }));
+    }
+
+    private void round() {
+        long began = System.nanoTime();
+        try {
+            poll();
+        } finally {
+            long took = System.nanoTime() - began;
+            if (!thread.isShutdown()) {
+                long next = Math.max(pause.toNanos(), Math.min(PAUSE_MAX.toNanos(), took * PAUSE_FACTOR));
+                var unused = thread.schedule(this::round, next, TimeUnit.NANOSECONDS);
+            }
+        }
+    }
+
+    /** Updates the access control mode. Keeps the previous mode if the query fails. */
+    private void pollAccessMode() {
+        try {
+            guarded = reader.report(new DescribeCaller()).caller().getAccess() != AccessMode.ACCESS_MODE_OFF;
+            knowsAccess = true;
+        } catch (CommandFailure e) {
+            if (!knowsAccess) {
+                throw e;
+            }
+            log.debug("cannot determine the access mode of the cluster", e);
+        }
+    }
+
+    /** Polls the cluster once. Runs on the watcher's thread, or directly in tests. */
+    void poll() {
+        CachedClusterSnapshot old = snapshot;
+        boolean hasBroker = false;
+        try {
+            pollAccessMode();
+            CachedClusterSnapshot.Status cluster = CachedClusterSnapshot.Status.of(reader.report(STATUS));
+            old = old.atMillis() == 0 ? old : old.withCluster(cluster);
+            requireBroker(cluster);
+            hasBroker = true;
+            var topics = reader.read(new ListTopics());
+            var groups = reader.read(new ListGroups());
+            boolean whole = topics.whole() && groups.whole();
+            long nowMillis = clock.millis();
+            List<DeadLetterTotals> letters =
+                    letters(topics.report().items(), groups.report().items());
+            CachedClusterSnapshot next = new CachedClusterSnapshot(
+                    nowMillis,
+                    Optional.of(cluster),
+                    topics(topics.report().items(), nowMillis, whole),
+                    groups(groups.report().items(), letters, nowMillis, whole),
+                    letters,
+                    whole ? Optional.empty() : Optional.of(groups.whole() ? topics.warnings() : groups.warnings()),
+                    Optional.empty(),
+                    false);
+            if (whole) {
+                forget(next);
+            }
+            snapshot = next;
+        } catch (CommandFailure e) {
+            snapshot = old.withProblem(e.getMessage(), !hasBroker && e.isUnreachable());
+        } catch (RuntimeException e) {
+            log.error("cannot poll the cluster", e);
+            snapshot = old.withProblem(e.toString(), false);
+        }
+    }
+
+    /** Fails if no broker responds, because each further query would wait for its timeout. */
+    private static void requireBroker(CachedClusterSnapshot.Status cluster) {
+        List<String> gone = cluster.troubles().stream()
+                .filter(trouble -> trouble.kind() == HealthIssueKind.NO_BROKER)
+                .map(HealthIssue::line)
+                .toList();
+        if (!gone.isEmpty() && gone.size() >= cluster.groups().size()) {
+            throw CommandFailure.unreachable(String.join("; ", gone));
+        }
+    }
+
+    private List<TopicSummary> topics(List<ListTopics.Row> items, long nowMillis, boolean whole) {
+        List<TopicSummary> topics = new ArrayList<>();
+        AggregatedGroupStats.groupBy(items, row -> row.topic().name()).forEach((name, rows) -> {
+            // Measure each broker group separately, so that its return after an outage does not look like a burst of
+            // messages.
+            List<OptionalDouble> measured =
+                    rows.stream().map(row -> written(row, nowMillis)).toList();
+            OptionalDouble rate = SlidingRateMeter.sum(measured, each -> each);
+            MetricHistory past = histories.computeIfAbsent("topic " + name, first -> new MetricHistory());
+            if (whole) {
+                rate.ifPresent(value -> past.add(nowMillis, value));
+            }
+            List<TopicFigures> figures =
+                    rows.stream().flatMap(row -> row.topic().figures().stream()).toList();
+            long messages =
+                    figures.stream().mapToLong(TopicFigures::getMessages).sum();
+            topics.add(new TopicSummary(
+                    name,
+                    rows.get(0),
+                    rows.stream().map(ListTopics.Row::brokerGroup).toList(),
+                    rows.stream()
+                            .mapToInt(row -> row.topic().settings().getQueueCount())
+                            .sum(),
+                    figures.size() < rows.size() ? OptionalLong.empty() : OptionalLong.of(messages),
+                    rate,
+                    past));
+        });
+        return topics;
+    }
+
+    private OptionalDouble written(ListTopics.Row row, long nowMillis) {
+        String key = "topic " + row.topic().name() + " " + row.brokerGroup();
+        if (row.topic().figures().isEmpty()) {
+            rates.remove(key);
+            return OptionalDouble.empty();
+        }
+        SlidingRateMeter rate = rates.computeIfAbsent(key, first -> new SlidingRateMeter());
+        rate.add(nowMillis, row.topic().figures().get().getWritten(), 0);
+        return rate.firstRate();
+    }
+
+    private List<GroupSummary> groups(
+            List<GroupStatsSample> items, List<DeadLetterTotals> letters, long nowMillis, boolean whole) {
+        Map<String, OptionalLong> waiting = new HashMap<>();
+        letters.forEach(each -> waiting.put(each.group(), each.waiting()));
+        List<GroupSummary> groups = new ArrayList<>();
+        AggregatedGroupStats.consuming(items)
+                .forEach((name, rows) -> groups.add(group(
+                        name,
+                        rows,
+                        whole ? waiting.getOrDefault(name, OptionalLong.of(0)) : OptionalLong.empty(),
+                        nowMillis,
+                        whole)));
+        return groups;
+    }
+
+    /**
+     * Returns the dead-letter counts. Counting reads messages, so it is repeated only after a dead-letter queue or its
+     * redrive offsets have changed.
+     */
+    private List<DeadLetterTotals> letters(List<ListTopics.Row> topics, List<GroupStatsSample> groups) {
+        List<Object> signs = new ArrayList<>();
+        topics.stream()
+                .filter(row -> row.topic().name().startsWith(ResourceNames.DEAD_LETTER_PREFIX))
+                .forEach(signs::add);
+        groups.stream()
+                .filter(row -> row.name().startsWith(ResourceNames.REDRIVE_PREFIX))
+                .forEach(row -> signs.add(row.group().figures().map(GroupFigures::getDone)));
+        if (signs.equals(letterSigns)) {
+            return lettersCounted;
+        }
+        var told = reader.read(new CountDeadLetters(""));
+        List<DeadLetterTotals> counted = CountDeadLetters.sums(told.report().items());
+        if (told.whole()) {
+            letterSigns = signs;
+            lettersCounted = counted;
+        }
+        return counted;
+    }
+
+    private GroupSummary group(
+            String name, List<GroupStatsSample> rows, OptionalLong letters, long nowMillis, boolean whole) {
+        AggregatedGroupStats seen = AggregatedGroupStats.of(rows);
+        boolean moved = false;
+        for (GroupStatsSample row : rows) {
+            GroupStatsSample last = before.put("group " + name + " " + row.brokerGroup(), row);
+            moved |= last != null && isMoved(last, row);
+        }
+        List<TopicRates> speeds = new ArrayList<>();
+        for (Map.Entry<String, MessageCounts> each : seen.counters().entrySet()) {
+            SlidingRateMeter rate =
+                    rates.computeIfAbsent("group " + name + " " + each.getKey(), first -> new SlidingRateMeter());
+            if (moved) {
+                rate.reset();
+            }
+            MessageCounts counter = each.getValue();
+            rate.add(nowMillis, counter.taken(), counter.arrived());
+            speeds.add(new TopicRates(counter.topic(), rate.firstRate(), rate.secondRate(), rate.seconds()));
+        }
+        GroupMeasurements facts = GroupMeasurements.of(name, seen).measured(speeds);
+        MetricHistory past = histories.computeIfAbsent("group " + name, first -> new MetricHistory());
+        if (seen.known() && whole) {
+            past.add(nowMillis, (double) facts.lag());
+        }
+        Set<String> topics = new LinkedHashSet<>();
+        rows.forEach(row -> topics.addAll(row.figures().getTopicsList()));
+        return new GroupSummary(facts, whole, rows, speeds, letters, List.copyOf(topics), past);
+    }
+
+    /** Returns whether the counters changed for a reason other than sending and consuming, such as an offset reset. */
+    private static boolean isMoved(GroupStatsSample last, GroupStatsSample row) {
+        GroupFigures before = last.figures();
+        GroupFigures now = row.figures();
+        boolean deserted = before.getClients() == 0 && now.getClients() == 0;
+        return !before.getTopicsList()
+                        .equals(now.getTopicsList()) // Subscribing to an existing topic adds all its messages at once.
+                || now.getDeletedUnread() < before.getDeletedUnread()
+                || (deserted
+                        && MessageCounts.of(row.total()).taken()
+                                != MessageCounts.of(last.total()).taken());
+    }
+
+    /** Drops the history and rates of deleted topics and consumer groups. */
+    private void forget(CachedClusterSnapshot next) {
+        Set<String> names = new HashSet<>();
+        Set<String> rows = new HashSet<>();
+        next.topics().forEach(topic -> {
+            names.add("topic " + topic.name());
+            topic.brokerGroups().forEach(where -> rows.add("topic " + topic.name() + " " + where));
+        });
+        next.groups().forEach(group -> {
+            names.add("group " + group.name());
+            group.brokerGroups().forEach(where -> rows.add("group " + group.name() + " " + where));
+            group.facts().seen().counters().keySet().forEach(key -> rows.add("group " + group.name() + " " + key));
+        });
+        histories.keySet().retainAll(names);
+        rates.keySet().retainAll(rows);
+        before.keySet().retainAll(rows);
+    }
+
+    @Override
+    public void close() {
+        thread.shutdownNow();
+    }
+}

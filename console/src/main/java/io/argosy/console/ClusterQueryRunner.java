@@ -1,0 +1,56 @@
+package io.argosy.console;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.argosy.admin.BrokerGroupFanOut;
+import io.argosy.admin.CliExitCodes;
+import io.argosy.admin.ClusterConnectionConfig;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.query.ClusterQuery;
+import io.argosy.admin.query.QueryResult;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Runs queries of the admin library on the console's cluster. Thread-safe. */
+public interface ClusterQueryRunner {
+
+    /**
+     * A query result with its completeness and warnings.
+     *
+     * @param whole whether every broker group responded
+     * @param warnings the notes on the result, such as which broker group was skipped
+     */
+    record Response<R>(R report, boolean whole, String warnings) {}
+
+    /**
+     * Runs a query.
+     *
+     * @throws CommandFailure if there is no result
+     */
+    <R extends QueryResult> Response<R> read(ClusterQuery<R> query);
+
+    default <R extends QueryResult> R report(ClusterQuery<R> query) {
+        return read(query).report();
+    }
+
+    /** Returns a result that goes to the browser unchanged. */
+    default JsonNode json(ClusterQuery<?> query) {
+        return report(query).document();
+    }
+
+    static ClusterQueryRunner of(ClusterConnectionConfig cluster) {
+        return new ClusterQueryRunner() {
+            @Override
+            public <R extends QueryResult> Response<R> read(ClusterQuery<R> query) {
+                List<String> warnings = new ArrayList<>();
+                BrokerGroupFanOut each = new BrokerGroupFanOut(warnings::add);
+                try {
+                    R report = query.run(cluster, each);
+                    return new Response<>(
+                            report, each.exitCode() == CliExitCodes.OK, String.join(System.lineSeparator(), warnings));
+                } catch (RuntimeException e) {
+                    throw CommandFailure.from(e, cluster);
+                }
+            }
+        };
+    }
+}

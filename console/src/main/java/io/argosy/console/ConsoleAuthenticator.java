@@ -1,0 +1,99 @@
+package io.argosy.console;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.sun.net.httpserver.HttpExchange;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.format.JsonDocuments;
+import io.argosy.admin.query.DescribeCaller;
+import java.util.Optional;
+import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Authenticates console requests: by login session if the cluster has access control, and otherwise by the access
+ * token. Only one of the two methods is accepted at a time.
+ */
+final class ConsoleAuthenticator {
+
+    private final BooleanSupplier wantsUsers;
+    private final AccessTokenAuthenticator door;
+    private final ConsoleApiHandler forToken;
+    private final LoginSessionStore sessions;
+    private final ConsoleBackend.UserBackendFactory users;
+    private final BiFunction<String, ConsoleBackend, ConsoleApiHandler> forUser;
+
+    /**
+     * Creates the authenticator.
+     *
+     * @param wantsUsers whether the cluster has access control
+     * @param forToken the API with the console's own permissions
+     * @param forUser creates the API with a user's permissions
+     */
+    ConsoleAuthenticator(
+            BooleanSupplier wantsUsers,
+            AccessTokenAuthenticator door,
+            ConsoleApiHandler forToken,
+            LoginSessionStore sessions,
+            ConsoleBackend.UserBackendFactory users,
+            BiFunction<String, ConsoleBackend, ConsoleApiHandler> forUser) {
+        this.wantsUsers = wantsUsers;
+        this.door = door;
+        this.forToken = forToken;
+        this.sessions = sessions;
+        this.users = users;
+        this.forUser = forUser;
+    }
+
+    /** Returns the API for the request's identity, or empty if the request is not authenticated. */
+    Optional<ConsoleApiHandler> authenticate(HttpExchange exchange) {
+        if (wantsUsers.getAsBoolean()) {
+            return sessions.of(exchange).map(LoginSessionStore.Session::api);
+        }
+        return door.accepts(exchange) ? Optional.of(forToken) : Optional.empty();
+    }
+
+    /** Returns the 401 response, which says whether a login or the token is required. */
+    ConsoleApiHandler.JsonResponse unauthorized() {
+        boolean user = wantsUsers.getAsBoolean();
+        ObjectNode body = ConsoleApiHandler.error(
+                user
+                        ? "login required: access control is enabled"
+                        : "the access token is missing or invalid; open the URL that the console printed at startup");
+        return new ConsoleApiHandler.JsonResponse(401, body.put("wants", user ? "user" : "token"));
+    }
+
+    /** Logs in the user whose name and secret the request contains. The response contains the session key. */
+    ConsoleApiHandler.JsonResponse logIn(HttpExchange exchange, JsonNode request) {
+        // Prevent login CSRF: a form on another site cannot send this header.
+        if (!wantsUsers.getAsBoolean()
+                || AccessTokenAuthenticator.header(exchange).isEmpty()) {
+            return unauthorized();
+        }
+        String user = request.path("user").asText();
+        String secret = request.path("secret").asText();
+        if (user.isEmpty() || secret.isEmpty()) {
+            return new ConsoleApiHandler.JsonResponse(
+                    400, ConsoleApiHandler.error("a user name and a secret are required"));
+        }
+        ConsoleBackend backend = users.as(user, secret);
+        try {
+            var caller = backend.reader().report(new DescribeCaller()).caller();
+            if (!caller.getUser().equals(user)) {
+                // The cluster may have authenticated the console's own certificate instead, if the user name cannot be
+                // used in a signature.
+                return new ConsoleApiHandler.JsonResponse(403, ConsoleApiHandler.error("there is no such user"));
+            }
+        } catch (CommandFailure e) {
+            return new ConsoleApiHandler.JsonResponse(
+                    e.isPermanent() ? 403 : 503, ConsoleApiHandler.error(e.getMessage()));
+        }
+        LoginSessionStore.Session session = sessions.begin(exchange, forUser.apply(user, backend));
+        return new ConsoleApiHandler.JsonResponse(200, JsonDocuments.object().put("key", session.key()));
+    }
+
+    ConsoleApiHandler.JsonResponse logOut(HttpExchange exchange) {
+        sessions.of(exchange).ifPresent(session -> sessions.end(exchange, session));
+        return new ConsoleApiHandler.JsonResponse(200, JsonDocuments.object());
+    }
+}

@@ -1,0 +1,17 @@
+package io.argosy.console;
+
+import io.argosy.admin.ClusterConnectionConfig;
+
+/** Runs queries and changes on the cluster for one identity: the console itself or a logged-in user. */
+public record ConsoleBackend(ClusterQueryRunner reader, ChangeRunner changes) {
+
+    public static ConsoleBackend of(ClusterConnectionConfig cluster) {
+        return new ConsoleBackend(ClusterQueryRunner.of(cluster), ChangeRunner.of(cluster));
+    }
+
+    /** Creates the backend of a user. The cluster checks the secret with each request. */
+    @FunctionalInterface
+    public interface UserBackendFactory {
+        ConsoleBackend as(String user, String secret);
+    }
+}

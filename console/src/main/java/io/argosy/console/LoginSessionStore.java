@@ -1,0 +1,125 @@
+package io.argosy.console;
+
+import com.sun.net.httpserver.HttpExchange;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
+
+/**
+ * The login sessions of the console. A request must carry both an HttpOnly cookie and a session key in a header. The
+ * cookie alone is not enough, because browsers share cookies with other programs on the same host.
+ */
+final class LoginSessionStore {
+
+    /** The time without requests after which a session expires. An open page polls every few seconds. */
+    static final Duration IDLE = Duration.ofMinutes(30);
+
+    /** The maximum lifetime of a session, regardless of activity. */
+    static final Duration LONGEST = Duration.ofHours(12);
+
+    private static final int SECRET_BYTES = 32;
+
+    /**
+     * The session of one user in one browser.
+     *
+     * @param id the value of the cookie
+     * @param key the value that the pages send in a header
+     */
+    record Session(String id, String key, ConsoleApiHandler api, long beganMillis) {}
+
+    private record SessionEntry(Session session, long lastMillis) {
+        boolean isExpired(long nowMillis) {
+            return nowMillis - lastMillis > IDLE.toMillis() || nowMillis - session.beganMillis > LONGEST.toMillis();
+        }
+    }
+
+    private final Map<String, SessionEntry> all = new ConcurrentHashMap<>();
+    private final InstantSource clock;
+    private final RandomGenerator random;
+    private final String cookie;
+
+    /**
+     * Creates an empty session store.
+     *
+     * @param port the console's port, which makes the cookie name unique among consoles on one host
+     */
+    LoginSessionStore(InstantSource clock, RandomGenerator random, int port) {
+        this.clock = clock;
+        this.random = random;
+        this.cookie = "argosy-console-" + port;
+    }
+
+    /** Starts a session for an authenticated user, and sets the cookie in the response. */
+    Session begin(HttpExchange exchange, ConsoleApiHandler api) {
+        long nowMillis = clock.millis();
+        all.values().removeIf(seen -> seen.isExpired(nowMillis));
+        Session session = new Session(secret(), secret(), api, nowMillis);
+        all.put(session.id, new SessionEntry(session, nowMillis));
+        setCookie(exchange, session.id, LONGEST.toSeconds());
+        return session;
+    }
+
+    /** Returns the request's session and refreshes its idle timer. Empty if there is no session or it has expired. */
+    Optional<Session> of(HttpExchange exchange) {
+        long nowMillis = clock.millis();
+        String key = AccessTokenAuthenticator.header(exchange);
+        return cookies(exchange)
+                .flatMap(id -> Stream.ofNullable(
+                        all.computeIfPresent(id, (same, seen) -> seen.isExpired(nowMillis) ? null : seen)))
+                .filter(seen -> equal(seen.session.key, key))
+                .findFirst()
+                .map(seen -> {
+                    all.replace(seen.session.id, new SessionEntry(seen.session, nowMillis));
+                    return seen.session;
+                });
+    }
+
+    void end(HttpExchange exchange, Session session) {
+        all.remove(session.id);
+        setCookie(exchange, "", 0);
+    }
+
+    /**
+     * Sets the cookie without a path, so that it applies to the {@code api} directory wherever a proxy mounts the
+     * console.
+     */
+    private void setCookie(HttpExchange exchange, String value, long seconds) {
+        // Use the Origin header, because only the browser knows whether a proxy terminates TLS.
+        boolean tls =
+                String.valueOf(exchange.getRequestHeaders().getFirst("Origin")).startsWith("https://");
+        exchange.getResponseHeaders()
+                .set(
+                        "Set-Cookie",
+                        cookie + "=" + value + "; Max-Age=" + seconds + "; HttpOnly; SameSite=Strict"
+                                + (tls ? "; Secure" : ""));
+    }
+
+    /** Returns all values of the session cookie. A browser may send several, for different paths. */
+    private Stream<String> cookies(HttpExchange exchange) {
+        return exchange.getRequestHeaders().getOrDefault("Cookie", List.of()).stream()
+                .flatMap(line -> Stream.of(line.split(";", -1)))
+                .map(String::strip)
+                .filter(pair -> pair.startsWith(cookie + "="))
+                .map(pair -> pair.substring(cookie.length() + 1));
+    }
+
+    private String secret() {
+        byte[] bytes = new byte[SECRET_BYTES];
+        synchronized (random) {
+            random.nextBytes(bytes);
+        }
+        return HexFormat.of().formatHex(bytes);
+    }
+
+    static boolean equal(String one, String other) {
+        return MessageDigest.isEqual(one.getBytes(StandardCharsets.UTF_8), other.getBytes(StandardCharsets.UTF_8));
+    }
+}

@@ -1,0 +1,98 @@
+package io.argosy.console;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.query.DisplayMessage;
+import io.argosy.admin.query.ExplainMessage;
+import io.argosy.admin.query.FindMessages;
+import io.argosy.console.CachedClusterSnapshot.TopicSummary;
+import io.argosy.proto.v1.FindMessagesRequest;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+
+/** Serves the console's message search and message trace pages. */
+final class MessagePageHandler {
+
+    private static final int SKIP_MAX = 100_000;
+
+    private final ClusterQueryRunner reader;
+
+    MessagePageHandler(ClusterQueryRunner reader) {
+        this.reader = reader;
+    }
+
+    /**
+     * Adds one page of search results. Without a topic, searches all topics for the key, or lists the busiest topic if
+     * there is no key either.
+     */
+    void list(ObjectNode answer, CachedClusterSnapshot known, Map<String, String> query) {
+        String topic = query.getOrDefault("topic", "");
+        String key = query.getOrDefault("key", "");
+        if (topic.isEmpty() && key.isEmpty()) {
+            topic = known.topics().stream()
+                    .min(PagedListJson.topicOrder(Map.of()))
+                    .map(TopicSummary::name)
+                    .orElse("");
+        }
+        answer.put("topic", topic);
+        if (topic.isEmpty() && key.isEmpty()) {
+            return;
+        }
+        known.topic(topic).ifPresent(found -> answer.put("type", found.row().type()));
+        int skip = skip(query);
+        var filter = FindMessagesRequest.newBuilder()
+                .setTopic(topic)
+                .setKey(key)
+                .setSql(key.isEmpty() ? query.getOrDefault("where", "") : "")
+                .setNewestFirst(true);
+        String from = zoned(query.getOrDefault("from", ""));
+        String to = zoned(query.getOrDefault("to", ""));
+        // One extra message shows whether there is another page.
+        var found = reader.read(new FindMessages(filter.build(), from, to, skip + PagedListJson.PAGE + 1));
+        List<DisplayMessage> items = found.report().found().messages();
+        int end = Math.min(items.size(), skip + PagedListJson.PAGE);
+        JsonNode all = found.report().json().path("items");
+        ArrayNode page = answer.put("whole", found.whole()).putArray("messages");
+        IntStream.range(skip, end).forEach(index -> page.add(all.get(index)));
+        if (items.size() > end) {
+            older(answer.putObject("older"), items.subList(0, end));
+        }
+    }
+
+    /**
+     * Adds the cursor for the next page: the last timestamp on this page, and how many messages with that timestamp
+     * were shown. Messages stored in one batch share a timestamp.
+     */
+    private static void older(ObjectNode older, List<DisplayMessage> seen) {
+        Instant last = seen.get(seen.size() - 1).storedAt();
+        String to = last.plusMillis(1).toString();
+        long shown = seen.stream().filter(each -> each.storedAt().equals(last)).count();
+        older.put("to", to).put("skip", shown);
+    }
+
+    /** Interprets a time without a zone as UTC, because users do not know the console machine's time zone. */
+    private static String zoned(String time) {
+        return time.replaceFirst("^\\d{4}-\\d\\d-\\d\\d$", "$0T00:00")
+                .replaceFirst("^(\\d{4}-\\d\\d-\\d\\d)[T ]([\\d:.]+)$", "$1T$2Z");
+    }
+
+    /** Returns how many messages with the cursor's timestamp were shown on earlier pages. */
+    private static int skip(Map<String, String> query) {
+        return Math.min(PagedListJson.number(query.getOrDefault("skip", "0")), SKIP_MAX);
+    }
+
+    void trace(ObjectNode answer, String id) {
+        try {
+            answer.set("life", reader.json(new ExplainMessage(id, "")));
+        } catch (CommandFailure e) {
+            if (!e.isPermanent()) {
+                throw e;
+            }
+            answer.put("missing", true).put("failed", e.getMessage());
+        }
+    }
+}

@@ -1,0 +1,183 @@
+package io.argosy.console;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.argosy.admin.format.JsonDocuments;
+import io.argosy.admin.health.AlertThreshold;
+import io.argosy.admin.health.ConsumerGroupHealth;
+import io.argosy.admin.health.DeadLetterTotals;
+import io.argosy.admin.health.GroupMeasurements;
+import io.argosy.console.CachedClusterSnapshot.GroupSummary;
+import io.argosy.console.CachedClusterSnapshot.TopicSummary;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.OptionalDouble;
+import java.util.OptionalLong;
+import java.util.function.Function;
+
+/**
+ * Filters, sorts and paginates lists of topics and consumer groups, and converts them to JSON for the console's pages.
+ */
+final class PagedListJson {
+
+    static final int PAGE = 25;
+
+    private PagedListJson() {}
+
+    static <T> void list(
+            ObjectNode answer,
+            List<T> all,
+            Map<String, String> query,
+            Function<T, String> name,
+            Comparator<T> order,
+            Function<T, ObjectNode> json) {
+        List<T> found = all.stream()
+                .filter(each -> has(name.apply(each), query.getOrDefault("find", "")))
+                .sorted(order)
+                .toList();
+        int from = Math.max(0, Math.min(found.size(), number(query.getOrDefault("from", "0"))));
+        answer.put("all", found.size()).put("from", from);
+        ArrayNode items = answer.putArray("items");
+        found.stream().skip(from).limit(PAGE).forEach(each -> items.add(json.apply(each)));
+    }
+
+    static int number(String text) {
+        return text.matches("\\d{1,8}") ? Integer.parseInt(text) : 0;
+    }
+
+    static boolean has(String name, String part) {
+        return name.toLowerCase(Locale.ROOT).contains(part.strip().toLowerCase(Locale.ROOT));
+    }
+
+    static Comparator<TopicSummary> topicOrder(Map<String, String> query) {
+        Comparator<TopicSummary> byName = Comparator.comparing(TopicSummary::name);
+        return switch (query.getOrDefault("sort", "")) {
+            case "name" -> byName;
+            case "stored" ->
+                Comparator.comparingLong(
+                                (TopicSummary topic) -> topic.messages().orElse(0))
+                        .reversed()
+                        .thenComparing(byName);
+            default ->
+                Comparator.comparingDouble((TopicSummary topic) -> topic.rate().orElse(0))
+                        .reversed()
+                        .thenComparing(byName);
+        };
+    }
+
+    /** Returns the requested sort order. The default is critical groups first, then lagging groups, then the rest. */
+    static Comparator<GroupSummary> groupOrder(Map<String, String> query) {
+        Comparator<GroupSummary> byName = Comparator.comparing(GroupSummary::name);
+        Comparator<GroupSummary> byLag = Comparator.comparingLong(
+                        (GroupSummary group) -> group.facts().lag())
+                .reversed()
+                .thenComparing(byName);
+        return switch (query.getOrDefault("sort", "")) {
+            case "name" -> byName;
+            case "lag" -> byLag;
+            default ->
+                Comparator.comparingInt((GroupSummary group) ->
+                                group.state().isCritical() ? 0 : group.state() == ConsumerGroupHealth.KEEPS ? 2 : 1)
+                        .thenComparing(byLag);
+        };
+    }
+
+    /**
+     * Converts a topic to JSON.
+     *
+     * @param nowMillis the end time of its rate history
+     */
+    static ObjectNode json(TopicSummary topic, long nowMillis) {
+        ObjectNode node = JsonDocuments.object()
+                .put("name", topic.name())
+                .put("queues", topic.queues())
+                .put("type", topic.row().type())
+                .put("retentionMillis", topic.row().topic().settings().getRetentionMillis());
+        put(node, "messages", topic.messages());
+        put(node, "rate", topic.rate());
+        topic.brokerGroups().forEach(node.putArray("brokerGroups")::add);
+        topic.past().writeTo(node.putArray("past"), nowMillis, MetricHistory.ChartRange.DAY);
+        return node;
+    }
+
+    static ObjectNode json(GroupSummary group) {
+        GroupMeasurements facts = group.facts();
+        boolean known = group.state() != ConsumerGroupHealth.UNKNOWN;
+        ObjectNode node = JsonDocuments.object()
+                .put("name", group.name())
+                .put("state", group.state().name());
+        if (known) {
+            node.put("lag", facts.lag())
+                    .put("lagSeconds", facts.seen().unread().seconds())
+                    // Messages delivered to consumers that have since left are waiting for redelivery.
+                    .put(
+                            "inFlight",
+                            facts.seen().clients() == 0
+                                    ? 0
+                                    : facts.seen().unread().inFlight())
+                    .put("clients", facts.seen().clients());
+        } else {
+            List.of("lag", "lagSeconds", "inFlight", "clients").forEach(node::putNull);
+        }
+        put(node, "deadLetters", group.letters());
+        put(node, "taking", facts.taking());
+        put(node, "arriving", facts.arriving());
+        put(node, "etaSeconds", facts.etaSeconds());
+        put(node, "lateInSeconds", facts.lateInSeconds(AlertThreshold.GROUP_LAG_SECONDS.value()));
+        node.put("lateSeconds", AlertThreshold.GROUP_LAG_SECONDS.value());
+        group.topics().forEach(node.putArray("topics")::add);
+        group.brokerGroups().forEach(node.putArray("brokerGroups")::add);
+        return node;
+    }
+
+    static ObjectNode json(DeadLetterTotals letters) {
+        ObjectNode node = JsonDocuments.object()
+                .put("name", letters.group())
+                .put("all", letters.all())
+                .put("failedAgain", letters.failedAgain())
+                .put("moreFailedAgain", letters.moreFailedAgain());
+        put(node, "deadLetters", letters.waiting());
+        letters.brokerGroups().forEach(node.putArray("brokerGroups")::add);
+        return node;
+    }
+
+    /**
+     * Adds the numbers of critical, lagging, paused and unknown consumer groups, because a page lists only some of the
+     * groups.
+     */
+    static void putStates(ObjectNode node, List<GroupSummary> groups) {
+        node.put(
+                        "wrong",
+                        groups.stream()
+                                .filter(group -> group.state().isCritical())
+                                .count())
+                .put(
+                        "late",
+                        groups.stream().filter(group -> group.state().isLate()).count())
+                .put("paused", count(groups, ConsumerGroupHealth.PAUSED))
+                .put("unknown", count(groups, ConsumerGroupHealth.UNKNOWN));
+    }
+
+    private static long count(List<GroupSummary> groups, ConsumerGroupHealth state) {
+        return groups.stream().filter(group -> group.state() == state).count();
+    }
+
+    /** Adds the value, or null if it is unknown, so that it cannot be mistaken for 0. */
+    static void put(ObjectNode node, String field, OptionalDouble value) {
+        if (value.isPresent()) {
+            node.put(field, value.getAsDouble());
+        } else {
+            node.putNull(field);
+        }
+    }
+
+    static void put(ObjectNode node, String field, OptionalLong value) {
+        if (value.isPresent()) {
+            node.put(field, value.getAsLong());
+        } else {
+            node.putNull(field);
+        }
+    }
+}

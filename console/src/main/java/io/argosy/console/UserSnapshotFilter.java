@@ -1,0 +1,56 @@
+package io.argosy.console;
+
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.health.GroupStatsSample;
+import io.argosy.admin.query.DescribeCluster;
+import io.argosy.admin.query.ListGroups;
+import io.argosy.admin.query.ListResult;
+import io.argosy.admin.query.ListTopics;
+import java.util.Set;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+
+/**
+ * Filters the cluster snapshot to what one user may see. The cluster decides this: lists queried as the user contain
+ * only the resources that the user may describe.
+ */
+final class UserSnapshotFilter implements Supplier<CachedClusterSnapshot> {
+
+    private final ClusterPoller watcher;
+    private final CachedQuery<DescribeCluster.Result> cluster;
+    private final CachedQuery<ListResult<ListTopics.Row>> topics;
+    private final CachedQuery<ListResult<GroupStatsSample>> groups;
+
+    /**
+     * Creates a filtered view.
+     *
+     * @param reader runs queries as the user
+     */
+    UserSnapshotFilter(ClusterPoller watcher, ClusterQueryRunner reader, LongSupplier nanoClock) {
+        this.watcher = watcher;
+        this.cluster = new CachedQuery<>(reader, ClusterPoller.STATUS, nanoClock);
+        this.topics = new CachedQuery<>(reader, new ListTopics(), nanoClock);
+        this.groups = new CachedQuery<>(reader, new ListGroups(), nanoClock);
+    }
+
+    @Override
+    public CachedClusterSnapshot get() {
+        CachedClusterSnapshot all = watcher.snapshot();
+        if (all.cluster().isEmpty()) {
+            return all;
+        }
+        if (all.down()) {
+            // No broker is available to check the user's permissions, so show nothing.
+            return all.restrictedTo(CachedClusterSnapshot.Status.HIDDEN, Set.of(), Set.of());
+        }
+        try {
+            return all.restrictedTo(
+                    CachedClusterSnapshot.Status.of(cluster.get()),
+                    topics.get().items().stream().map(row -> row.topic().name()).collect(Collectors.toSet()),
+                    groups.get().items().stream().map(GroupStatsSample::name).collect(Collectors.toSet()));
+        } catch (CommandFailure e) {
+            return CachedClusterSnapshot.NOTHING.withProblem(e.getMessage(), false);
+        }
+    }
+}

@@ -1,0 +1,246 @@
+package io.argosy.console;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.sun.net.httpserver.Headers;
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
+import io.argosy.admin.format.JsonDocuments;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URLDecoder;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ExecutorService;
+import java.util.function.Function;
+import java.util.random.RandomGenerator;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The console's HTTP server, which serves static files and a JSON API under {@code api/}. A proxy may mount it under
+ * any path, with or without stripping the prefix. All URLs in responses are therefore relative, and any path prefix in
+ * a request is ignored.
+ */
+public final class WebConsoleServer implements AutoCloseable {
+
+    private static final Logger log = LoggerFactory.getLogger(WebConsoleServer.class);
+
+    private static final int REQUEST_BYTES_MAX = 64 << 10;
+    private static final Duration PAUSE = Duration.ofSeconds(5);
+    private static final Duration CHANGE_MAX = Duration.ofSeconds(20);
+
+    private static final String API = "/api/";
+
+    private static final Map<String, String> FILES = Map.ofEntries(
+            Map.entry("/", "text/html; charset=utf-8"),
+            Map.entry("/console.css", "text/css; charset=utf-8"),
+            Map.entry("/icon.svg", "image/svg+xml"),
+            Map.entry("/components.js", "text/javascript; charset=utf-8"),
+            Map.entry("/charts.js", "text/javascript; charset=utf-8"),
+            Map.entry("/pages.js", "text/javascript; charset=utf-8"),
+            Map.entry("/troubles.js", "text/javascript; charset=utf-8"),
+            Map.entry("/messages.js", "text/javascript; charset=utf-8"),
+            Map.entry("/json.js", "text/javascript; charset=utf-8"),
+            Map.entry("/api.js", "text/javascript; charset=utf-8"),
+            Map.entry("/dialog.js", "text/javascript; charset=utf-8"),
+            Map.entry("/layout.js", "text/javascript; charset=utf-8"),
+            Map.entry("/navigation.js", "text/javascript; charset=utf-8"),
+            Map.entry("/session.js", "text/javascript; charset=utf-8"),
+            Map.entry("/app.js", "text/javascript; charset=utf-8"));
+
+    private final HttpServer http;
+    private final ClusterPoller watcher;
+    private final AccessTokenAuthenticator door;
+    private final BackgroundChangeRunner jobs;
+    private final ConsoleAuthenticator auth;
+
+    private WebConsoleServer(
+            HttpServer http,
+            ClusterPoller watcher,
+            AccessTokenAuthenticator door,
+            BackgroundChangeRunner jobs,
+            ConsoleAuthenticator auth) {
+        this.jobs = jobs;
+        this.http = http;
+        this.watcher = watcher;
+        this.door = door;
+        this.auth = auth;
+    }
+
+    /**
+     * Starts the console.
+     *
+     * @param http a bound server that has not been started; the console takes ownership of it and its executor
+     * @param backend the console's own, unrestricted access to the cluster
+     * @param users creates the backends of logged-in users while access control is enabled
+     * @param random the source of the access token and session secrets
+     */
+    public static WebConsoleServer start(
+            HttpServer http,
+            ConsoleBackend backend,
+            ConsoleBackend.UserBackendFactory users,
+            InstantSource clock,
+            RandomGenerator random) {
+        ClusterPoller watcher = new ClusterPoller(backend.reader(), clock, PAUSE);
+        AccessTokenAuthenticator door = new AccessTokenAuthenticator(random);
+        BackgroundChangeRunner jobs = new BackgroundChangeRunner(CHANGE_MAX);
+        ConsoleAuthenticator entrance = new ConsoleAuthenticator(
+                watcher::requiresLogin,
+                door,
+                new ConsoleApiHandler(watcher, watcher::snapshot, backend, "", jobs, clock),
+                new LoginSessionStore(clock, random, http.getAddress().getPort()),
+                users,
+                (user, own) -> new ConsoleApiHandler(
+                        watcher,
+                        new UserSnapshotFilter(watcher, own.reader(), System::nanoTime),
+                        own,
+                        user,
+                        jobs,
+                        clock));
+        WebConsoleServer console = new WebConsoleServer(http, watcher, door, jobs, entrance);
+        http.createContext("/", console::serve);
+        watcher.start();
+        http.start();
+        return console;
+    }
+
+    /** Returns the URL to open first, which contains the access token. The browser tab then remembers the token. */
+    public String address(String host) {
+        String name = host.indexOf(':') >= 0 ? "[" + host + "]" : host;
+        return "http://" + name + ":" + http.getAddress().getPort() + "/?token=" + door.token();
+    }
+
+    public int port() {
+        return http.getAddress().getPort();
+    }
+
+    @Override
+    public void close() {
+        http.stop(0);
+        watcher.close();
+        jobs.close();
+        if (http.getExecutor() instanceof ExecutorService threads) {
+            threads.shutdownNow();
+        }
+    }
+
+    private void serve(HttpExchange exchange) throws IOException {
+        try (exchange) {
+            Headers headers = exchange.getResponseHeaders();
+            headers.set(
+                    "Content-Security-Policy",
+                    "default-src 'none'; script-src 'self'; style-src 'self';"
+                            + " img-src 'self'; connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'");
+            headers.set("X-Content-Type-Options", "nosniff");
+            headers.set("Referrer-Policy", "no-referrer");
+            headers.set("Cache-Control", "no-store");
+            String path = exchange.getRequestURI().getPath();
+            Map<String, String> query = query(exchange.getRequestURI().getRawQuery());
+            String file = lastOf(exchange.getRequestURI().getRawPath());
+            if (path.contains(API)) {
+                ConsoleApiHandler.JsonResponse reply =
+                        reply(exchange, path.substring(path.indexOf(API) + API.length()), query);
+                json(exchange, reply.status(), reply.body());
+            } else if (FILES.containsKey(file)) {
+                file(exchange, file);
+            } else {
+                // Redirect, because the page's relative URLs work only from an address that ends with a slash.
+                Optional<String> asked =
+                        Optional.ofNullable(exchange.getRequestURI().getRawQuery());
+                headers.set(
+                        "Location", "." + file + "/" + asked.map("?"::concat).orElse(""));
+                exchange.sendResponseHeaders(302, -1);
+            }
+        } catch (RuntimeException e) {
+            // The browser sees a closed connection and retries.
+            log.error("a request failed path={}", exchange.getRequestURI().getPath(), e);
+        }
+    }
+
+    /** Returns the last path segment with its leading slash. */
+    private static String lastOf(String path) {
+        return "/" + path.substring(path.lastIndexOf('/') + 1);
+    }
+
+    private ConsoleApiHandler.JsonResponse reply(HttpExchange exchange, String path, Map<String, String> query)
+            throws IOException {
+        boolean isChange = exchange.getRequestMethod().equals("POST");
+        if (isChange && path.equals("login")) {
+            return with(exchange, request -> auth.logIn(exchange, request));
+        }
+        Optional<ConsoleApiHandler> api = auth.authenticate(exchange);
+        if (api.isEmpty()) {
+            return auth.unauthorized();
+        }
+        if (isChange && path.equals("logout")) {
+            return auth.logOut(exchange);
+        }
+        return isChange
+                ? with(exchange, request -> api.get().change(path, request))
+                : api.get().read(path, query);
+    }
+
+    private static ConsoleApiHandler.JsonResponse with(
+            HttpExchange exchange, Function<JsonNode, ConsoleApiHandler.JsonResponse> answer) throws IOException {
+        byte[] body = exchange.getRequestBody().readNBytes(REQUEST_BYTES_MAX + 1);
+        if (body.length > REQUEST_BYTES_MAX) {
+            return new ConsoleApiHandler.JsonResponse(
+                    413, ConsoleApiHandler.error("the request exceeds 64 KiB; use the CLI instead"));
+        }
+        try {
+            return answer.apply(JsonDocuments.MAPPER.readTree(body));
+        } catch (JsonProcessingException e) {
+            return new ConsoleApiHandler.JsonResponse(
+                    400, ConsoleApiHandler.error("the request body is not valid JSON"));
+        }
+    }
+
+    private static void json(HttpExchange exchange, int status, JsonNode body) throws IOException {
+        exchange.getResponseHeaders().set("Content-Type", "application/json");
+        send(exchange, status, JsonDocuments.MAPPER.writeValueAsBytes(body));
+    }
+
+    private static void file(HttpExchange exchange, String path) throws IOException {
+        String name = path.equals("/") ? "/index.html" : path;
+        try (InputStream file = WebConsoleServer.class.getResourceAsStream("web" + name)) {
+            if (file == null) {
+                throw new IllegalStateException("missing console resource " + name);
+            }
+            exchange.getResponseHeaders().set("Content-Type", FILES.getOrDefault(path, ""));
+            send(exchange, 200, file.readAllBytes());
+        }
+    }
+
+    private static void send(HttpExchange exchange, int status, byte[] bytes) throws IOException {
+        if (exchange.getRequestMethod().equals("HEAD")) {
+            exchange.sendResponseHeaders(status, -1);
+            return;
+        }
+        exchange.sendResponseHeaders(status, bytes.length == 0 ? -1 : bytes.length);
+        exchange.getResponseBody().write(bytes);
+    }
+
+    private static Map<String, String> query(@org.jspecify.annotations.Nullable String raw) {
+        Map<String, String> query = new HashMap<>();
+        for (String pair : raw == null ? new String[0] : raw.split("&")) {
+            int equals = pair.indexOf('=');
+            if (equals > 0) {
+                query.put(decode(pair.substring(0, equals)), decode(pair.substring(equals + 1)));
+            }
+        }
+        return query;
+    }
+
+    static String decode(String text) {
+        try {
+            return URLDecoder.decode(text, StandardCharsets.UTF_8);
+        } catch (IllegalArgumentException e) {
+            return text; // Treat a malformed % escape as literal text.
+        }
+    }
+}

@@ -1,0 +1,373 @@
+package io.argosy.admin.health;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.argosy.admin.format.JsonDocuments;
+import io.argosy.admin.format.TextFormatting;
+import io.argosy.admin.health.GroupMeasurements.DisconnectedConsumer;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalDouble;
+import java.util.OptionalLong;
+import org.junit.jupiter.api.Test;
+
+class ConsumerGroupHealthRulesTest {
+
+    private final ObjectNode row = row().put("lag", 5000).put("lagSeconds", 90).put("clients", 2);
+    private final List<JsonNode> rows = new ArrayList<>(List.of(row));
+    private final ObjectNode described = JsonDocuments.object();
+    private final List<DisconnectedConsumer> left = new ArrayList<>();
+    private String name = "g";
+
+    private static ObjectNode row() {
+        return JsonDocuments.object().put("done", 0);
+    }
+
+    private static ObjectNode topic(ObjectNode row, String topic, long lag, double seconds, boolean subscribed) {
+        return row.withArray("byTopic")
+                .addObject()
+                .put("topic", topic)
+                .put("lag", lag)
+                .put("lagSeconds", seconds)
+                .put("subscribed", subscribed);
+    }
+
+    private GroupMeasurements oneLook() {
+        return GroupMeasurements.of(name, AggregatedGroupStats.of(Samples.each(rows, Samples::groupRow)))
+                .with(left, Samples.description(described));
+    }
+
+    private GroupMeasurements measured(double taking, double arriving) {
+        return oneLook().measured(OptionalDouble.of(taking), OptionalDouble.of(arriving), 60);
+    }
+
+    private static List<HealthIssue> explain(GroupMeasurements facts) {
+        return ConsumerGroupHealthRules.explain(facts, List.of(), List.of());
+    }
+
+    private static List<String> codes(GroupMeasurements facts) {
+        return explain(facts).stream().map(trouble -> trouble.kind().name()).toList();
+    }
+
+    @Test
+    void aGroupThatKeepsUpIsHeldUpByNothing() {
+        row.put("lag", 20).put("lagSeconds", 2);
+
+        assertThat(codes(measured(100, 100))).containsExactly("KEEPS");
+        assertThat(ConsumerGroupHealthRules.of(List.of(measured(100, 100)), List.of()))
+                .isEmpty();
+    }
+
+    @Test
+    void aConsumerThatHoldsMostOfTheBacklogIsNamed() {
+        row.put("lag", 1087);
+        ObjectNode inFlight =
+                described.putObject("inFlightByClient").put("helper", 1).put("warehouse-1", 1024);
+
+        HealthIssue trouble = explain(measured(4, 8)).get(0);
+
+        assertThat(trouble.what()).contains("Consumer warehouse-1 holds 1,024 messages");
+        assertThat(trouble.next()).contains("prefetch limit");
+        assertThat(trouble.figures().path("holder").asText()).isEqualTo("warehouse-1");
+        inFlight.put("warehouse-1", 500);
+        assertThat(explain(measured(4, 8)).get(0).what()).doesNotContain("warehouse-1");
+        row.put("lag", 40);
+        inFlight.put("warehouse-1", 30);
+        assertThat(explain(measured(4, 8)).get(0).what()).doesNotContain("warehouse-1");
+    }
+
+    @Test
+    void whereEverythingFailsThatIsTheOnlyTrouble() {
+        ObjectNode orders = topic(row, "orders", 5_000, 600, true)
+                .put("failing", 40)
+                .put("allFailSince", "2030-01-01T02:10:00.123Z")
+                .put("allFailRefused", true);
+        described.withArray("failures").addObject().put("topic", "orders").put("failure", "NoDatabase");
+
+        assertThat(codes(measured(0, 3))).containsExactly("ALL_FAIL");
+        assertThat(explain(oneLook()).get(0).what())
+                .contains("from orders have failed since 2030-01-01T02:10:00Z.", "NoDatabase")
+                .contains("No messages are lost within the retention period.");
+        assertThat(explain(oneLook()).get(0).next()).endsWith("argosy topic alter --retention DURATION orders");
+        orders.put("allFailRefused", false);
+        assertThat(explain(oneLook()).get(0).what()).contains("not acknowledged in time");
+        row.put("clients", 0);
+        assertThat(codes(oneLook())).startsWith("NO_CONSUMER");
+    }
+
+    /** A queue into which 100 messages come a second, and from which 80 are taken, seen after so many seconds. */
+    private static AggregatedGroupStats queueAfter(int seconds) {
+        long done = 80L * seconds;
+        return AggregatedGroupStats.of(List.of(Samples.groupRow(row().put("clients", 1)
+                .put("done", done)
+                .put("lag", 100L * seconds - done)
+                .put("lagSeconds", seconds - done / 100.0))));
+    }
+
+    @Test
+    void aGroupThatFallsBehindIsLateWhenItWasToldToBe() {
+        GroupMeasurements facts = GroupMeasurements.between("g", queueAfter(597), queueAfter(600), 3);
+
+        int then = 600 + (int) Math.round(facts.lateInSeconds(300).orElseThrow());
+
+        assertThat(queueAfter(then).unread().seconds()).isBetween(299.0, 301.0);
+        assertThat(facts.lateInSeconds(60)).hasValue(0);
+        assertThat(facts.lateInSeconds(6 * 3600)).as("more than a day away").isEmpty();
+    }
+
+    @Test
+    void aMessageThatFailsMakesItsGroupLateWhileTheOthersGoOn() {
+        ObjectNode orders = topic(row, "orders", 3, 100, true);
+        assertThat(measured(100, 100).lateInSeconds(900)).isEmpty();
+
+        orders.put("failing", 1);
+
+        assertThat(measured(100, 100).lateInSeconds(900)).hasValue(800);
+    }
+
+    @Test
+    void noTimeIsToldWithoutRatesOrOfAGroupThatCatchesUpIsPausedOrWaits() {
+        ObjectNode orders = topic(row, "orders", 5_000, 100, true);
+        assertThat(measured(0, 100).lateInSeconds(900)).hasValue(800);
+        assertThat(oneLook().lateInSeconds(900)).isEmpty();
+        assertThat(measured(200, 100).lateInSeconds(900)).isEmpty();
+
+        orders.put("allFailSince", "2030-01-01T00:00:00Z");
+        assertThat(measured(0, 100).lateInSeconds(900)).isEmpty();
+        orders.remove("allFailSince");
+        row.put("pausedUntil", "2030-01-01T00:00:00Z");
+        assertThat(measured(0, 100).lateInSeconds(900)).isEmpty();
+    }
+
+    @Test
+    void aPauseSaysWhenItEndsAndWhy() {
+        row.put("pausedUntil", "2030-01-01T00:00:00Z").put("pauseReason", "bad release");
+
+        assertThat(codes(measured(0, 0))).containsExactly("PAUSED");
+        assertThat(explain(oneLook()).get(0).line())
+                .contains("2030-01-01T00:00:00Z", "bad release", "argosy group resume g");
+    }
+
+    @Test
+    void commandsActOnTheGroupWhateverItsName() {
+        row.put("clients", 0);
+        for (String each : List.of("orders|eu", "-reads")) {
+            name = each;
+            String shown = each.equals("-reads") ? " -- -reads" : " \"orders|eu\"";
+
+            assertThat(explain(oneLook()).get(0).next()).contains(shown);
+            row.put("pausedUntil", "2030-01-01T00:00:00Z");
+            assertThat(explain(oneLook()).get(0).next()).contains(shown);
+            row.remove("pausedUntil");
+        }
+        assertThat(TextFormatting.last("a|b", "-t")).isEqualTo("-- \"a|b\" -t");
+    }
+
+    @Test
+    void messagesWithoutAConsumerNameTheLastOneThatLeft() {
+        row.put("clients", 0);
+        left.add(new DisconnectedConsumer("worker-7", Instant.EPOCH, false));
+
+        assertThat(explain(oneLook()))
+                .singleElement()
+                .satisfies(trouble -> assertThat(trouble.what()).contains("5,000", "worker-7", "1970-01-01T00:00:00Z"));
+    }
+
+    @Test
+    void fewerConsumersThanBeforeAreTheReasonIfSomeLeft() {
+        left.add(new DisconnectedConsumer("replaced", Instant.EPOCH, false));
+        assertThat(codes(measured(675, 1658))).containsExactly("GROWS");
+
+        left.add(new DisconnectedConsumer("a", Instant.EPOCH, true));
+        left.add(new DisconnectedConsumer("b", Instant.EPOCH, true));
+
+        assertThat(codes(measured(675, 1658))).containsExactly("FEWER");
+        assertThat(explain(measured(675, 1658)).get(0).what())
+                .contains("2 consumers timed out", "acknowledge 675 messages per second", "producers send 1,658");
+    }
+
+    @Test
+    void aGroupThatAcknowledgesNothingStands() {
+        assertThat(codes(measured(0, 3))).containsExactly("STANDS");
+    }
+
+    @Test
+    void aShortLookDoesNotTellSlowWorkFromNone() {
+        assertThat(codes(oneLook().measured(OptionalDouble.of(0), OptionalDouble.of(0), 3)))
+                .containsExactly("LATE");
+    }
+
+    @Test
+    void whatIsNotMeasuredIsNotCalledNothing() {
+        assertThat(explain(oneLook()))
+                .extracting(HealthIssue::what)
+                .containsExactly("The lag is 5,000 messages, and the oldest is 90 seconds old.");
+    }
+
+    @Test
+    void equalRatesAreNotAFall() {
+        assertThat(codes(measured(100, 101))).containsExactly("STAYS");
+        assertThat(codes(measured(30, 3))).containsExactly("SHRINKS");
+    }
+
+    @Test
+    void aMessageInWorkIsNoDelayForSomeMinutes() {
+        row.put("lag", 1).put("inFlight", 1).put("lagSeconds", 299);
+        assertThat(codes(measured(0, 0))).containsExactly("KEEPS");
+
+        row.put("lagSeconds", 900);
+        assertThat(codes(measured(0, 0))).containsExactly("LATE");
+
+        row.put("clients", 0);
+        assertThat(codes(measured(0, 0))).as("its consumer was killed").containsExactly("NO_CONSUMER");
+    }
+
+    @Test
+    void aSlowConsumerThatHasTakenAllMessagesAheadIsLate() {
+        row.put("lag", 109).put("inFlight", 109).put("lagSeconds", 1843.5).put("clients", 1);
+
+        assertThat(explain(measured(0.05, 0))).singleElement().satisfies(trouble -> {
+            assertThat(trouble.kind().level()).isEqualTo(HealthIssueKind.Severity.LATE);
+            assertThat(trouble.what())
+                    .isEqualTo("The lag is 109 messages, and the oldest is 31 minutes old. The consumer group will"
+                            + " catch up in 36 minutes: it"
+                            + " acknowledges one message every 20 seconds, and no new messages are arriving.");
+        });
+    }
+
+    @Test
+    void whatAConsumerHasTakenAheadIsNotInWork() {
+        row.put("lag", 109).put("inFlight", 109).put("lagSeconds", 11).put("clients", 1);
+        assertThat(codes(oneLook())).containsExactly("LATE");
+        assertThat(codes(measured(0, 0))).as("it may be at work").containsExactly("LATE");
+
+        row.put("clients", 6);
+        assertThat(codes(oneLook())).containsExactly("KEEPS");
+    }
+
+    @Test
+    void aFewMessagesInWorkAreLateOnceThePaceTellsThatTheyWillBe() {
+        row.put("lag", 20).put("inFlight", 20).put("lagSeconds", 25).put("clients", 1);
+
+        assertThat(codes(measured(0.7, 0.7))).as("20 threads, 30 s each").containsExactly("KEEPS");
+        assertThat(codes(measured(0.05, 0.3))).as("one thread, 20 s each").containsExactly("GROWS");
+    }
+
+    @Test
+    void failingMessagesAndAbsentFiltersAreNamedByTheListBeforeTheGroupIsLate() {
+        topic(row, "orders", 2, 3, true).put("inFlight", 2).put("failing", 2);
+        topic(row, "parcels", 12, 3, true).put("absentFilters", 1);
+        topic(row, "busy", 40, 0.2, true).put("absentFilters", 1);
+
+        assertThat(ConsumerGroupHealthRules.of(
+                        List.of(GroupMeasurements.of(
+                                name, AggregatedGroupStats.of(Samples.each(rows, Samples::groupRow)))),
+                        List.of()))
+                .extracting(trouble -> trouble.kind() + " " + trouble.what())
+                .containsExactly(
+                        "FAILING 2 messages of orders have failed and are being retried.",
+                        "ABSENT_FILTER A filter of parcels has no connected consumer, which may be why 12 messages are waiting.");
+        assertThat(oneLook().state().isLate()).isTrue();
+        assertThat(codes(oneLook()))
+                .as("the description counted none that wait")
+                .containsExactly("FAILING");
+    }
+
+    @Test
+    void aFailingMessageIsNamedByItsKey() {
+        ObjectNode message = described.putArray("failing").addObject();
+        message.put("topic", "orders").put("attempts", 6).put("offset", 8);
+        message.putArray("keys").add("order-378");
+
+        assertThat(explain(oneLook()))
+                .extracting(HealthIssue::what)
+                .contains("Message order-378 of orders failed 6 times: queue 0, offset 8.");
+    }
+
+    @Test
+    void aGroupIsNotSaidToKeepUpAboveAnotherTrouble() {
+        row.put("lag", 0).put("lagSeconds", 0);
+        DeadLetterTotals letters = new DeadLetterTotals("g", List.of("g1"), 60, OptionalLong.of(60), 0, false);
+        HealthIssue lost = new HealthIssue(HealthIssueKind.LOST_UNREAD, "g", "lost");
+        lost.figures().put("group", "g");
+
+        assertThat(ConsumerGroupHealthRules.explain(oneLook(), List.of(letters), List.of()))
+                .extracting(HealthIssue::kind)
+                .containsExactly(HealthIssueKind.LETTERS);
+        assertThat(ConsumerGroupHealthRules.explain(oneLook(), List.of(), List.of(lost)))
+                .containsExactly(lost);
+    }
+
+    @Test
+    void aTopicThatNoConsumerReadsIsNamedAndMakesTheGroupNoLater() {
+        topic(row, "orders", 3, 1, true);
+        topic(row, "parcels", 4997, 90, false);
+        topic(row, "done-with", 0, 0, false);
+
+        assertThat(codes(measured(0, 0))).containsExactly("LEFT_TOPIC");
+        assertThat(explain(oneLook()).get(0).line()).contains("4,997", "argosy group forget g parcels");
+
+        row.put("clients", 0);
+        assertThat(codes(oneLook())).containsExactly("NO_CONSUMER");
+    }
+
+    @Test
+    void aTopicThatIsReadInAnotherBrokerGroupWasNotLeft() {
+        topic(row, "orders", 0, 0, true);
+        ObjectNode other = row().put("clients", 0);
+        topic(other, "orders", 70, 90, false);
+        rows.add(other);
+
+        assertThat(codes(oneLook())).containsExactly("LATE");
+    }
+
+    @Test
+    void failuresAreCountedByWhatConsumersSaid() {
+        described
+                .putArray("failures")
+                .addObject()
+                .put("topic", "parcels")
+                .put("failure", "NoWeight: order-#")
+                .put("messages", 58);
+
+        assertThat(explain(oneLook()))
+                .extracting(HealthIssue::what)
+                .contains("58 messages of parcels failed with NoWeight: order-#");
+    }
+
+    @Test
+    void aRefusedFilterIsNamedOnceAlsoWhereTheListOfAnOlderBrokerLacksIt() {
+        row.put("lag", 0).put("lagSeconds", 0);
+        described.putArray("refusedFilters").addObject().put("client", "c1").put("expression", "price >");
+        assertThat(codes(measured(0, 0))).containsExactly("REFUSED_FILTER");
+
+        row.set("refusedFilters", described.get("refusedFilters"));
+        assertThat(codes(measured(0, 0))).containsExactly("REFUSED_FILTER");
+    }
+
+    @Test
+    void failingMessagesAndFiltersAreNamed() {
+        row.put("lag", 20).put("lagSeconds", 2);
+        row.putArray("refusedFilters").addObject().put("client", "c1").put("expression", "price >");
+        described
+                .putArray("failing")
+                .addObject()
+                .put("topic", "orders")
+                .put("attempts", 6)
+                .put("queueId", 2)
+                .put("offset", 7);
+        described
+                .putArray("absentFilters")
+                .addObject()
+                .put("topic", "orders")
+                .put("messages", 12)
+                .put("expression", "region = 'eu'");
+
+        assertThat(codes(measured(0, 0))).containsExactly("REFUSED_FILTER", "FAILING", "ABSENT_FILTER");
+        assertThat(explain(measured(0, 0)).get(1).next()).endsWith(" orders 2 7");
+        assertThat(explain(measured(0, 0)).get(2).next()).endsWith(" orders 'region = '\\''eu'\\'''");
+    }
+}

@@ -1,0 +1,47 @@
+package io.argosy.console;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+final class BackgroundChangeRunnerTest {
+
+    private final BackgroundChangeRunner jobs = new BackgroundChangeRunner(Duration.ZERO);
+    private final CompletableFuture<ChangeRunner.ChangeOutput> end = new CompletableFuture<>();
+
+    @AfterEach
+    void stop() {
+        end.complete(new ChangeRunner.ChangeOutput(0, "", ""));
+        jobs.close();
+    }
+
+    /** Starts commands that do not end until one is rejected, and returns their number. */
+    private int fill(String user) {
+        int started = 0;
+        while (jobs.run(user, end::join).isEmpty()) {
+            started++;
+        }
+        return started;
+    }
+
+    @Test
+    void eachUserLeavesHalfOfTheFreeSlotsToOthers() {
+        assertThat(fill("anna")).isEqualTo(8);
+        assertThat(fill("ben")).isEqualTo(4);
+    }
+
+    @Test
+    void aConsoleWithoutLoginsUsesAllSlotsAndGetsThemBack() {
+        assertThat(fill("")).isEqualTo(16);
+
+        ChangeRunner.ChangeOutput done = new ChangeRunner.ChangeOutput(0, "", "");
+        end.complete(done);
+
+        await().until(() -> jobs.run("", end::join), outcome -> outcome.isEmpty() || outcome.equals(Optional.of(done)));
+    }
+}

@@ -1,0 +1,90 @@
+package io.argosy.console;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.change.EndTransaction;
+import io.argosy.admin.change.RedriveDeadLetters;
+import io.argosy.admin.change.UndoDeletion;
+import io.argosy.admin.query.DeletedResource;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class ChangeRequestDecoderTest {
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "topic create --queues 8 orders",
+                "produce -k=-5 -m -- orders",
+                "group pause --for 1h --reason=why billing",
+                "group seek --to-earliest --dry-run billing orders",
+                "dlq redrive --only-this-group --rate 100 billing",
+                "raft transfer",
+                "topic undelete --id 3 --as old --replace orders",
+                "group undelete --id 3 billing",
+                "group resume -- -begins-with-a-dash"
+            })
+    void buttonsRunTheseCommands(String words) {
+        assertThatCode(() -> decode(words)).doesNotThrowAnyException();
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "broker --config x",
+                "topic delete --yes orders",
+                "produce --file /etc/hostname orders",
+                "produce -f=/etc/hostname orders",
+                "group pause --secret-file x billing",
+                "consume orders",
+                "topic"
+            })
+    void allOthersNeedATerminal(String words) {
+        assertThatThrownBy(() -> decode(words)).hasMessageContaining("not allowed in the console");
+    }
+
+    @Test
+    void noCommandIsNone() {
+        assertThatThrownBy(() -> decode("")).hasMessageContaining("not allowed in the console");
+    }
+
+    @Test
+    void decodesNamesFlagsAndValues() {
+        assertThat(decode("topic undelete --id 3 --replace --as=-old -- -orders")
+                        .change())
+                .isEqualTo(new UndoDeletion(DeletedResource.Kind.TOPIC, "-orders", "-old", true, 3));
+        assertThat(decode("dlq redrive --dry-run --only-this-group --where a=1 --rate 5 billing")
+                        .change())
+                .isEqualTo(new RedriveDeadLetters("billing", true, "", "a=1", 5, true));
+        assertThat(decode("txn rollback t").change()).isEqualTo(new EndTransaction("t", false));
+        assertThat(decode("raft transfer --broker-group g2 --to 3").brokerGroups())
+                .containsExactly("g2");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "group resume",
+                "group seek billing orders",
+                "group seek --to-latest --dry-run=no billing orders",
+                "group forget billing orders",
+                "group pause --for soon billing",
+                "topic create --queues many orders",
+                "topic create --queues 0 orders",
+                "produce orders"
+            })
+    void invalidValuesAreUsageErrors(String words) {
+        assertThatThrownBy(decode(words)::change)
+                .isInstanceOfSatisfying(
+                        CommandFailure.class, e -> assertThat(e.exitCode()).isEqualTo(2));
+    }
+
+    private static ChangeRequestDecoder decode(String words) {
+        return new ChangeRequestDecoder(List.of(words.split(" ")));
+    }
+}

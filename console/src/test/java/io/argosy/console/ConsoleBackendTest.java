@@ -1,0 +1,45 @@
+package io.argosy.console;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.argosy.admin.ClusterConnectionConfig;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.UserCredential;
+import io.argosy.admin.query.ClusterQuery;
+import io.argosy.admin.query.QueryResult;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** Checks that an unexpected exception reaches the page as a failure. No request is sent. */
+final class ConsoleBackendTest {
+
+    private final ConsoleBackend backend = ConsoleBackend.of(
+            ClusterConnectionConfig.local("127.0.0.1:1", Path.of("unused")).as(new UserCredential("anna", "secret")));
+
+    @Test
+    void anUnexpectedExceptionFailsTheQuery() {
+        ClusterQuery<QueryResult> query = (cluster, each) -> {
+            throw new ArithmeticException("long overflow");
+        };
+
+        assertThatThrownBy(() -> backend.reader().read(query))
+                .isInstanceOf(CommandFailure.class)
+                .hasMessageContaining("long overflow");
+    }
+
+    @Test
+    void anUnexpectedExceptionFailsTheChangeAndKeepsItsWarnings() {
+        ChangeRunner.ChangeOutput answer = backend.changes()
+                .run(
+                        (admin, each) -> {
+                            each.say("warning: first");
+                            throw new ArithmeticException("long overflow");
+                        },
+                        List.of());
+
+        assertThat(answer.exitCode()).isEqualTo(1);
+        assertThat(answer.err()).startsWith("warning: first").endsWith("long overflow");
+    }
+}

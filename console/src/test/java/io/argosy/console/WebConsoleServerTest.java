@@ -1,0 +1,284 @@
+package io.argosy.console;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.sun.net.httpserver.HttpServer;
+import io.argosy.admin.format.JsonDocuments;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executors;
+import java.util.random.RandomGenerator;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** The console as browsers, and other sites' pages, see it. Commands are answered here. */
+class WebConsoleServerTest {
+
+    private static final String GROUPS = """
+            {"items": [
+              {"name": "billing", "brokerGroup": "g1", "lag": 4000, "lagSeconds": 90, "done": 10, "clients": 0, "deadLetters": 3, "topics": ["orders"]},
+              {"name": "%REDRIVE%billing", "brokerGroup": "g1", "lag": 2, "done": 1},
+              {"name": "old", "brokerGroup": "g1"},
+              {"name": "<b>mail</b>", "lag": 0, "lagSeconds": 0, "done": 5, "clients": 1, "deadLetters": 0, "topics": []}]}
+            """;
+
+    private final Queue<List<String>> ran = new ConcurrentLinkedQueue<>();
+    private final HttpClient http =
+            HttpClient.newBuilder().connectTimeout(Duration.ofSeconds(10)).build();
+    private Optional<WebConsoleServer> started = Optional.empty();
+    private String token = "";
+
+    private ChangeRunner.ChangeOutput answer(List<String> words, boolean json) {
+        ran.add(words);
+        String out = switch (String.join(" ", words)) {
+            case "dlq list" -> "{\"items\": [{\"name\": \"billing\", \"letters\": 3, \"waiting\": 2}]}";
+            case "cluster status --no-groups" -> "{\"healthy\": true, \"problems\": [], \"notes\": [], \"groups\": []}";
+            case "topic list" -> """
+                    {"items": [{"name": "orders", "queues": 8, "messages": 5, "written": 9},
+                      {"name": "%DLQ%billing", "brokerGroup": "g1", "queues": 1, "messages": 3, "written": 3}]}
+                    """;
+            case "group list" -> GROUPS;
+            case "message list --limit=26 -- orders" -> messages(26);
+            case "message query --limit=26 --key=order-7" -> messages(2);
+            case "message list --limit=51 --to=2026-01-31T12:00:00.001Z -- orders" -> messages(30);
+            case "client list" -> """
+                    {"items": [{"name": "shop", "group": "billing", "leftAt": "2026-01-31T12:00:00Z"},
+                      {"name": "looked", "group": "argosy-cli-reader", "leftAt": "2026-01-31T12:00:00Z"},
+                      {"name": "looks", "group": "argosy-cli-reader"}]}
+                    """;
+            default -> json ? "{}" : "done";
+        };
+        return words.contains("nothing")
+                ? new ChangeRunner.ChangeOutput(4, "", "argosy: there is no such thing")
+                : new ChangeRunner.ChangeOutput(0, out, "");
+    }
+
+    /** All stored at the same time, as those of a batch. */
+    private static String messages(int count) {
+        return IntStream.range(0, count)
+                .mapToObj(i -> "{\"messageId\": \"" + i + "\", \"storedAt\": \"2026-01-31T12:00:00Z\"}")
+                .collect(Collectors.joining(",", "{\"items\": [", "]}"));
+    }
+
+    @BeforeEach
+    void start() throws IOException, InterruptedException {
+        HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        server.setExecutor(Executors.newCachedThreadPool());
+        WebConsoleServer console = WebConsoleServer.start(
+                server,
+                ScriptedCluster.backend(this::answer),
+                (user, secret) -> ScriptedCluster.backend(this::answer),
+                InstantSource.system(),
+                RandomGenerator.of("L64X128MixRandom"));
+        started = Optional.of(console);
+        URI entrance = URI.create(console.address("127.0.0.1"));
+        HttpResponse<String> entered =
+                http.send(HttpRequest.newBuilder(entrance).build(), BodyHandlers.ofString());
+        assertThat(entered.body()).contains("app.js");
+        assertThat(entered.headers().map())
+                .as("other programs on this host would get a cookie")
+                .doesNotContainKey("set-cookie");
+        token = entrance.getQuery().replace("token=", "");
+        await().atMost(Duration.ofSeconds(60)).until(() -> get("/api/overview").statusCode() == 200);
+    }
+
+    @AfterEach
+    void stop() {
+        started.ifPresent(WebConsoleServer::close);
+    }
+
+    @Test
+    void withoutTheTokenNothingIsTold() throws Exception {
+        String known = token;
+        for (String wrong : List.of("", "1", "0".repeat(32))) {
+            token = wrong;
+            assertThat(get("/api/overview?token=" + known).statusCode()).isEqualTo(401);
+        }
+    }
+
+    @Test
+    void pagesAreFilesWithoutAnythingInline() throws Exception {
+        HttpResponse<String> page = get("/");
+
+        assertThat(page.headers().firstValue("content-security-policy").orElseThrow())
+                .contains("default-src 'none'", "script-src 'self'", "frame-ancestors 'none'")
+                .doesNotContain("unsafe-inline");
+        assertThat(page.body()).doesNotContain("style=").doesNotContain("onclick");
+        for (String file : List.of(
+                "/console.css",
+                "/components.js",
+                "/charts.js",
+                "/pages.js",
+                "/messages.js",
+                "/session.js",
+                "/app.js")) {
+            assertThat(get(file).statusCode()).as(file).isEqualTo(200);
+        }
+    }
+
+    @Test
+    void belowAPathNothingLeadsOutOfIt() throws Exception {
+        Pattern named = Pattern.compile("(?:href=\"|src=\"|} from '|import '|fetch\\(')([^\"']+)");
+        Set<URI> seen = new HashSet<>();
+        Deque<URI> next = new ArrayDeque<>(List.of(URI.create("/tools/argosy/")));
+        while (!next.isEmpty()) {
+            URI file = next.pop();
+            assertThat(file.getPath()).startsWith("/tools/argosy/");
+            if (seen.add(file) && !file.getPath().contains("/api/")) {
+                HttpResponse<String> answer = get(file.getPath());
+                assertThat(answer.statusCode()).as(file.getPath()).isEqualTo(200);
+                named.matcher(answer.body()).results().forEach(found -> next.add(file.resolve(found.group(1))));
+            }
+        }
+
+        assertThat(seen).contains(URI.create("/tools/argosy/session.js"), URI.create("/tools/argosy/api/login"));
+        assertThat(json(get("/tools/argosy/api/groups")).path("all").asInt()).isPositive();
+        assertThat(get("/tools/argosy?token=1").headers().firstValue("location"))
+                .hasValue("./argosy/?token=1");
+    }
+
+    @Test
+    void theZoneOfTheMachineCountsForNoTime() throws Exception {
+        Map.of(
+                        "2026-01-31T12:00:00", "2026-01-31T12:00:00Z",
+                        "2026-01-31%2012:00", "2026-01-31T12:00Z",
+                        "2026-01-31", "2026-01-31T00:00Z",
+                        "2026-01-31T12:00:00-05:00", "2026-01-31T12:00:00-05:00",
+                        "1h", "1h")
+                .forEach((typed, meant) -> {
+                    ran.clear();
+                    assertThatCode(() -> get("/api/messages?topic=orders&from=" + typed + "&to=" + typed))
+                            .doesNotThrowAnyException();
+                    assertThat(ran).anyMatch(words -> words.containsAll(List.of("--from=" + meant, "--to=" + meant)));
+                });
+    }
+
+    @Test
+    void commandsThatHaveLookedAtMessagesAreNoClientsThatLeft() throws Exception {
+        assertThat(json(get("/api/clients")).path("items").findValuesAsText("name"))
+                .containsExactly("looks", "shop");
+    }
+
+    @Test
+    void theWorstComesFirstAndNamesStayText() throws Exception {
+        JsonNode overview = json(get("/api/overview"));
+
+        assertThat(overview.path("troubles").findValuesAsText("code")).containsExactly("NO_CONSUMER", "LETTERS");
+        assertThat(overview.path("troubles").get(1).path("messages").asInt())
+                .as("letters that have not gone back")
+                .isEqualTo(2);
+        JsonNode groups = json(get("/api/groups")).path("items");
+        assertThat(groups.findValuesAsText("name")).containsExactly("billing", "old", "<b>mail</b>");
+        assertThat(groups.get(1).path("state").asText()).isEqualTo("UNKNOWN");
+        assertThat(groups.get(1).path("lag").isNull()).isTrue();
+        assertThat(json(get("/api/groups?find=%3Cb%3E")).path("all").asInt()).isEqualTo(1);
+        assertThat(get("/api/groups").headers().firstValue("content-type")).hasValue("application/json");
+    }
+
+    @Test
+    void aKeyWithoutATopicIsLookedForInAll() throws Exception {
+        JsonNode found = json(get("/api/messages?key=order-7"));
+
+        assertThat(found.path("topic").asText()).isEmpty();
+        assertThat(found.path("messages")).hasSize(2);
+    }
+
+    @Test
+    void olderMessagesFollowWithoutAGap() throws Exception {
+        JsonNode first = json(get("/api/messages?topic=orders"));
+        JsonNode older = first.path("older");
+        JsonNode second = json(get("/api/messages?topic=orders&to="
+                + older.path("to").asText() + "&skip=" + older.path("skip").asText()));
+
+        assertThat(first.path("messages").findValuesAsText("messageId"))
+                .hasSize(25)
+                .endsWith("24");
+        assertThat(second.path("messages").findValuesAsText("messageId")).containsExactly("25", "26", "27", "28", "29");
+        assertThat(second.has("older")).isFalse();
+    }
+
+    @Test
+    void anotherSitesPageCannotChangeAnything() throws Exception {
+        HttpRequest.Builder request = HttpRequest.newBuilder(address("/api/run"))
+                .POST(HttpRequest.BodyPublishers.ofString("{\"words\": [\"group\", \"resume\", \"billing\"]}"));
+
+        assertThat(http.send(request.build(), BodyHandlers.ofString()).statusCode())
+                .isEqualTo(401);
+        assertThat(ran).doesNotContain(List.of("group", "resume", "billing"));
+
+        request.header(AccessTokenAuthenticator.HEADER, token);
+        assertThat(json(http.send(request.build(), BodyHandlers.ofString()))
+                        .path("out")
+                        .asText())
+                .isEqualTo("done");
+        assertThat(ran).contains(List.of("group", "resume", "billing"));
+    }
+
+    @Test
+    void whatACommandRefusesIsSaidInItsWords() throws Exception {
+        HttpResponse<String> refused = http.send(
+                post("{\"words\": [\"group\", \"resume\", \"nothing\"]}").build(), BodyHandlers.ofString());
+
+        assertThat(json(refused).path("exitCode").asInt()).isEqualTo(4);
+        assertThat(json(refused).path("err").asText()).isEqualTo("there is no such thing");
+    }
+
+    @Test
+    void badRequestsAreAnswered() throws Exception {
+        HttpRequest.Builder noJson = post("{");
+        HttpRequest.Builder tooLarge = post("x".repeat(70_000));
+
+        assertThat(http.send(noJson.build(), BodyHandlers.ofString()).statusCode())
+                .isEqualTo(400);
+        assertThat(http.send(tooLarge.build(), BodyHandlers.ofString()).statusCode())
+                .isEqualTo(413);
+        assertThat(get("/api/nowhere").statusCode()).isEqualTo(404);
+        assertThat(get("/api/topics?from=-5&find=%25").statusCode()).isEqualTo(200);
+    }
+
+    private HttpRequest.Builder post(String body) {
+        return HttpRequest.newBuilder(address("/api/run"))
+                .header(AccessTokenAuthenticator.HEADER, token)
+                .POST(HttpRequest.BodyPublishers.ofString(body));
+    }
+
+    private HttpResponse<String> get(String path) throws IOException, InterruptedException {
+        return http.send(
+                HttpRequest.newBuilder(address(path))
+                        .header(AccessTokenAuthenticator.HEADER, token)
+                        .build(),
+                BodyHandlers.ofString());
+    }
+
+    private URI address(String path) {
+        return URI.create("http://127.0.0.1:" + started.orElseThrow().port() + path);
+    }
+
+    private static JsonNode json(HttpResponse<String> answer) throws IOException {
+        return JsonDocuments.MAPPER.readTree(answer.body());
+    }
+}

@@ -1,0 +1,245 @@
+package io.argosy.embedded;
+
+import io.argosy.broker.Broker;
+import io.argosy.broker.BrokerConfig;
+import io.argosy.broker.ClusterReadiness;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.raft.RaftStatus;
+import io.argosy.raft.node.FatalErrorHandler;
+import io.argosy.server.config.HostPort;
+import io.argosy.server.process.ComponentLifecycle;
+import io.argosy.server.process.ServerStartException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Predicate;
+
+/**
+ * Controls the replicas of one broker group in this process, and their clock. Thread-safe: operations are serialized,
+ * so no replica is queried while it is being killed. Invalid arguments cause an {@link IllegalArgumentException}, and
+ * operations that are currently impossible an {@link IllegalStateException}.
+ */
+public final class EmbeddedBrokerGroup implements AutoCloseable {
+
+    /** The limit for advancing the clock, because the timestamp in a message ID covers little more than a century. */
+    private static final Duration PASSED_MAX = Duration.ofDays(50 * 365);
+
+    /** A running replica. Once {@code killed} is set, its failures are ignored. */
+    private record RunningReplica(Broker broker, AtomicBoolean killed) {}
+
+    private final SortedMap<Integer, BrokerConfig> configs = new TreeMap<>();
+    private final SortedMap<Integer, RunningReplica> running = new TreeMap<>();
+    private final HostPort nameServer;
+    private final FatalErrorHandler failure;
+    private volatile Duration passed = Duration.ZERO;
+    private volatile Optional<Throwable> broken = Optional.empty();
+    private boolean closed;
+
+    EmbeddedBrokerGroup(List<BrokerConfig> configs, HostPort nameServer, FatalErrorHandler failure) {
+        this.nameServer = nameServer;
+        configs.forEach(config -> this.configs.put(config.replica(), config));
+        this.failure = failure;
+    }
+
+    /** Starts all replicas, and bootstraps their broker group if it is new. */
+    synchronized void begin() {
+        configs.keySet().forEach(this::run);
+        EmbeddedGroupBootstrap.create(
+                running.values().stream().map(each -> each.broker.node()).toList());
+    }
+
+    private void run(int id) {
+        AtomicBoolean killed = new AtomicBoolean();
+        Broker broker = Broker.start(config(id), passed, (exitCode, cause) -> {
+            if (!killed.get()) {
+                failure.failed(exitCode, cause);
+                broken = Optional.of(cause);
+            }
+        });
+        running.put(id, new RunningReplica(broker, killed));
+    }
+
+    synchronized BrokerConfig config(int id) {
+        requireOpen();
+        return Optional.ofNullable(configs.get(id))
+                .orElseThrow(() -> new IllegalArgumentException(
+                        "there is no replica " + id + ": choose one of " + configs.keySet()));
+    }
+
+    /** Returns the broker of a running replica. */
+    public synchronized Broker broker(int id) {
+        return running(id).broker;
+    }
+
+    private RunningReplica running(int id) {
+        return Optional.ofNullable(running.get(config(id).replica()))
+                .orElseThrow(() ->
+                        new IllegalStateException("replica " + id + " is stopped: start(" + id + ") restarts it"));
+    }
+
+    /**
+     * Returns whether the broker group was removed from the cluster. After a crash, this is known only with a leader.
+     */
+    synchronized boolean areRemoved() {
+        return running.values().stream().anyMatch(each -> each.broker.isRemoved());
+    }
+
+    /** Returns the IDs of the replicas that were killed and not restarted. */
+    public synchronized List<Integer> dead() {
+        return configs.keySet().stream().filter(id -> !running.containsKey(id)).toList();
+    }
+
+    /** Returns the ID of the leader, waiting for an election if necessary. */
+    public synchronized int leader() {
+        return awaitLeader("a leader", broker -> true);
+    }
+
+    private int awaitLeader(String what, Predicate<Broker> condition) {
+        requireOpen();
+        if (!isMajority(running.size())) {
+            throw new IllegalStateException("replicas " + dead() + " of " + configs.size()
+                    + " are stopped, so no leader can be elected: call start(" + dead().get(0) + ") first");
+        }
+        return ConditionPoller.await(what, () -> {
+            requireNoFailure();
+            return running.entrySet().stream()
+                    .max(Comparator.comparing((Map.Entry<Integer, RunningReplica> each) ->
+                                    status(each.getValue()).term())
+                            .thenComparing(each -> status(each.getValue()).leading()))
+                    .filter(newest -> status(newest.getValue()).leading() && condition.test(newest.getValue().broker))
+                    .map(Map.Entry::getKey);
+        });
+    }
+
+    private static RaftStatus status(RunningReplica replica) {
+        return replica.broker.node().status();
+    }
+
+    private boolean isMajority(int count) {
+        return count > configs.size() / 2;
+    }
+
+    /** Stops a replica abruptly, as a crash would. Its data is kept. */
+    public synchronized void kill(int id) {
+        RunningReplica replica = running(id);
+        replica.killed.set(true);
+        running.remove(id);
+        replica.broker.kill();
+    }
+
+    /** Kills the leader if the others can elect another one, and returns its id. Does not wait for that election. */
+    public synchronized int killLeader() {
+        int leader = leader();
+        if (!isMajority(running.size() - 1)) {
+            throw new IllegalStateException("the broker group could not elect another leader, because replicas "
+                    + dead() + " are already stopped: start(id) them first, or use kill(" + leader
+                    + ") to cause an outage");
+        }
+        kill(leader);
+        return leader;
+    }
+
+    /**
+     * Restarts a killed replica with its data. If a majority is then running, waits until the replica has caught up and
+     * clients can use the broker group.
+     *
+     * @throws ServerStartException if another process has taken its ports in the meantime
+     */
+    public synchronized void start(int id) {
+        if (running.containsKey(id)) {
+            throw new IllegalStateException("replica " + id + " is running: only a killed replica can be started");
+        }
+        run(id);
+        if (isMajority(running.size())) {
+            awaitCaughtUp();
+            awaitReady();
+        }
+    }
+
+    /** Waits until all running replicas have applied the entries that are committed now. */
+    synchronized void awaitCaughtUp() {
+        long commitIndex = broker(leader()).node().status().commitIndex();
+        awaitLeader(
+                "the replicas to catch up",
+                leader -> running.values().stream()
+                        .map(EmbeddedBrokerGroup::status)
+                        .allMatch(status -> status.leader().isPresent() && status.appliedIndex() >= commitIndex));
+    }
+
+    /** Waits until the group passes {@link ClusterReadiness}, unless it was removed from the cluster. */
+    synchronized void awaitReady() {
+        leader();
+        ConditionPoller.untilNoProblem(() -> {
+            requireNoFailure();
+            return areRemoved()
+                    ? Optional.empty()
+                    : ClusterReadiness.problem(
+                            running.values().stream()
+                                    .map(each -> each.broker.replicaState())
+                                    .toList(),
+                            nameServer,
+                            Feature.LEVEL_SUPPORTED);
+        });
+    }
+
+    /**
+     * Advances the clock by the given time, truncated to milliseconds; see {@link Broker#pass}. Returns once the
+     * delayed messages that became due are in their queues, and messages past their retention are deleted.
+     */
+    public synchronized void pass(Duration time) {
+        if (time.isNegative()) {
+            throw new IllegalArgumentException("the duration for pass must be zero or more, not " + time);
+        }
+        if (time.compareTo(PASSED_MAX.minus(passed)) > 0) {
+            throw new IllegalArgumentException("at most 50 years can pass in a cluster, and " + time + " is too much"
+                    + (passed.isZero() ? "" : " after " + passed));
+        }
+        leader();
+        Duration whole = Duration.ofMillis(time.toMillis());
+        // Advance this clock first, or a listener could receive a due message and still read the earlier time.
+        passed = passed.plus(whole);
+        running.values().forEach(each -> each.broker.pass(whole));
+        Instant now = clock().instant();
+        awaitLeader("what is due at " + now, leader -> leader.runDueTasks(now));
+    }
+
+    /** Returns the total time by which {@link #pass} has advanced the clock. */
+    public Duration passed() {
+        return passed;
+    }
+
+    /** Returns the broker group's wall clock. */
+    public InstantSource clock() {
+        return () -> Instant.now().plus(passed);
+    }
+
+    private void requireOpen() {
+        if (closed) {
+            throw new IllegalStateException("the cluster is closed");
+        }
+    }
+
+    /** Throws if a replica has failed, because an awaited condition would then never hold. */
+    private void requireNoFailure() {
+        broken.ifPresent(cause -> {
+            throw new IllegalStateException("a replica has failed: " + cause, cause);
+        });
+    }
+
+    /** Stops the running replicas in reverse order. Each flushes its data to disk. */
+    @Override
+    public synchronized void close() {
+        closed = true;
+        ComponentLifecycle all = new ComponentLifecycle();
+        running.forEach((id, each) -> all.onStop("broker " + id, each.broker));
+        running.clear();
+        all.close();
+    }
+}

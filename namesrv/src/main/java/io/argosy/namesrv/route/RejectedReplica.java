@@ -1,0 +1,12 @@
+package io.argosy.namesrv.route;
+
+import io.argosy.proto.v1.ReplicaAddress;
+import java.util.UUID;
+
+/**
+ * A connected replica whose registration is rejected.
+ *
+ * @param address the address that the replica advertises to clients and tools
+ * @param reason the reason for the rejection and how to fix it
+ */
+public record RejectedReplica(String groupName, UUID groupUuid, ReplicaAddress address, String reason) {}

@@ -1,0 +1,65 @@
+package io.argosy.namesrv.route;
+
+import io.argosy.proto.v1.AutoCreate;
+import io.argosy.proto.v1.GroupRetries;
+import io.argosy.proto.v1.ReplicaAddress;
+import io.argosy.proto.v1.SeparateNamespaces;
+import io.argosy.proto.v1.TopicRoute;
+import java.util.List;
+
+/**
+ * A full registration: everything that one replica reports about its broker group.
+ *
+ * @param replicas all replicas of the group, including the sender
+ * @param heldNanos how long this name server has accepted the group under its name, across name server restarts, as far
+ *     as the replica remembers
+ * @param incarnation identifies the replica's process; 0 if not reported
+ * @param namespaces the client namespaces that the cluster isolates, as known to the replica
+ * @param retries the custom retry policies of consumer groups
+ * @param leaving whether the broker group is being drained
+ */
+public record ReplicaRegistration(
+        int replicaId,
+        GroupFencingToken fence,
+        List<ReplicaAddress> replicas,
+        long topicsVersion,
+        List<TopicRoute> topics,
+        AutoCreate autoCreate,
+        long heldNanos,
+        long incarnation,
+        SeparateNamespaces namespaces,
+        List<GroupRetries> retries,
+        boolean leaving) {
+
+    public ReplicaRegistration {
+        replicas = List.copyOf(replicas);
+        topics = List.copyOf(topics);
+        retries = List.copyOf(retries);
+        if (replicas.stream().noneMatch(replica -> replica.getReplicaId() == replicaId)) {
+            throw new IllegalArgumentException("replica " + replicaId + " is not among the group's replicas");
+        }
+    }
+
+    ReplicaAddress ownAddress() {
+        return replicas.stream()
+                .filter(replica -> replica.getReplicaId() == replicaId)
+                .findFirst()
+                .orElseThrow();
+    }
+
+    /** Returns a copy with the given fence, without the topics and retry policies, which are not needed later. */
+    ReplicaRegistration summary(GroupFencingToken newer) {
+        return new ReplicaRegistration(
+                replicaId,
+                newer,
+                replicas,
+                topicsVersion,
+                List.of(),
+                autoCreate,
+                heldNanos,
+                incarnation,
+                namespaces,
+                List.of(),
+                leaving);
+    }
+}

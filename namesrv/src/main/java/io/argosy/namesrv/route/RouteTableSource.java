@@ -1,0 +1,65 @@
+package io.argosy.namesrv.route;
+
+import io.argosy.namesrv.route.GroupRoute.ReplicaRoute;
+import io.argosy.proto.v1.ReplicaAddress;
+import io.argosy.wire.name.HostPortFormat;
+import io.argosy.wire.route.RouteSource;
+import java.util.List;
+import java.util.Optional;
+
+/** Adapts the route table to {@link RouteSource}, from which route responses for clients are built. */
+public final class RouteTableSource implements RouteSource {
+
+    private final RouteTable table;
+
+    public RouteTableSource(RouteTable table) {
+        this.table = table;
+    }
+
+    @Override
+    public List<BrokerGroup> groups() {
+        return table.groups().stream().map(RouteTableSource::group).toList();
+    }
+
+    @Override
+    public List<TopicQueues> places(String topic) {
+        return table.placements(topic).stream()
+                .map(place -> TopicQueues.of(group(place.group()), place.topic()))
+                .toList();
+    }
+
+    @Override
+    public List<RejectedReplica> rejected() {
+        return table.refused().stream()
+                .map(refused -> new RejectedReplica(
+                        refused.groupName(),
+                        refused.groupUuid(),
+                        replica(new ReplicaRoute(refused.address(), true, 0)),
+                        refused.reason()))
+                .toList();
+    }
+
+    private static BrokerGroup group(GroupRoute route) {
+        return new BrokerGroup(
+                route.name(),
+                Optional.of(route.groupUuid()),
+                route.term(),
+                route.leader(),
+                route.replicas().stream().map(RouteTableSource::replica).toList(),
+                route.autoCreate().getEnabled() ? Optional.of(route.autoCreate().getQueueCount()) : Optional.empty(),
+                route.leaving());
+    }
+
+    private static Replica replica(ReplicaRoute route) {
+        ReplicaAddress address = route.address();
+        return new Replica(
+                address.getReplicaId(),
+                address.getClientHost(),
+                address.getClientPort(),
+                HostPortFormat.text(address.getAdminHost(), address.getAdminPort()),
+                route.connected(),
+                route.incarnation(),
+                address.getClassicClients(),
+                route.connected() && !address.getCreatesByHash());
+    }
+}

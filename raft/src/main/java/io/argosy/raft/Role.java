@@ -1,9 +1,0 @@
-package io.argosy.raft;
-
-/** The Raft role of a replica. The documentation of package {@code io.argosy.raft.core} lists the transitions. */
-public enum Role {
-    FOLLOWER,
-    PRE_CANDIDATE,
-    CANDIDATE,
-    LEADER
-}

@@ -1,0 +1,80 @@
+package io.argosy.raft.core;
+
+/**
+ * Adapts the election timeouts to a lossy network (R61). TCP turns packet loss into gaps in communication: it
+ * retransmits after 200 ms, then 400 ms, 800 ms and so on, and later data waits. With 20 % packet loss, gaps of 0.6 s
+ * are common, and an election timeout of 0.3 s would depose every leader within seconds.
+ *
+ * <p>The timeouts therefore grow to four times the third-largest gap observed in the last minute, up to
+ * {@link #STRETCH_MAX} times the configured value. One or two gaps indicate process pauses rather than a lossy network.
+ */
+final class AdaptiveElectionTimeout {
+
+    /** Maximum factor for the timeouts. With default timing, they grow from 0.3-0.6 s to 1.5-3 s. */
+    static final int STRETCH_MAX = 5;
+
+    private static final int MARGIN = 4;
+    private static final long SPAN_NANOS = 30_000_000_000L;
+
+    private final long ordinaryNanos;
+    private final long timeoutNanos;
+    private final long timeoutMaxNanos;
+
+    /** The three largest gaps of the current and of the previous 30 s window, in descending order. */
+    private long[] newer = new long[3];
+
+    private long[] older = new long[3];
+    private long spanEndNanos;
+    private double stretch = 1;
+
+    AdaptiveElectionTimeout(RaftCoreConfig config, long nowNanos) {
+        this.ordinaryNanos = 2 * config.heartbeatNanos();
+        this.timeoutNanos = config.electionMinNanos();
+        this.timeoutMaxNanos = STRETCH_MAX * timeoutNanos;
+        this.spanEndNanos = nowNanos + SPAN_NANOS;
+    }
+
+    /** Records the gap between two messages from a replica that normally sends one per heartbeat interval. */
+    void recordGap(long silenceNanos, long nowNanos) {
+        // A gap longer than the maximum timeout was not caused by packet loss.
+        if (silenceNanos <= ordinaryNanos || silenceNanos > timeoutMaxNanos) {
+            return;
+        }
+        rollWindow(nowNanos);
+        for (int i = 0; i < newer.length; i++) {
+            if (silenceNanos > newer[i]) {
+                long smaller = newer[i];
+                newer[i] = silenceNanos;
+                silenceNanos = smaller;
+            }
+        }
+        stretch = stretchNow();
+    }
+
+    /** Returns the configured timeout multiplied by the current factor. */
+    long stretched(long configuredNanos, long nowNanos) {
+        rollWindow(nowNanos);
+        return stretch == 1 ? configuredNanos : (long) (configuredNanos * stretch);
+    }
+
+    private void rollWindow(long nowNanos) {
+        if (nowNanos - spanEndNanos < 0) {
+            return;
+        }
+        older = nowNanos - spanEndNanos < SPAN_NANOS ? newer : new long[3];
+        newer = new long[3];
+        spanEndNanos = nowNanos + SPAN_NANOS;
+        stretch = stretchNow();
+    }
+
+    private double stretchNow() {
+        int a = 0;
+        int b = 0;
+        long third = 0;
+        for (int i = 0; i < 3; i++) {
+            third = newer[a] >= older[b] ? newer[a++] : older[b++];
+        }
+        long wantedNanos = Math.min(MARGIN * third, timeoutMaxNanos);
+        return Math.max(1, (double) wantedNanos / timeoutNanos);
+    }
+}

@@ -1,0 +1,50 @@
+package io.argosy.raft.core;
+
+import io.argosy.raft.LogEntry;
+
+/**
+ * Computes one hash per window of applied entries, {@code 1024 k + 1} to {@code 1024 (k + 1)}. Windows are independent,
+ * so replicas that started at different indexes can still compare them. Payloads contribute their existing checksums.
+ */
+public final class AppliedEntryHasher {
+
+    /** The number of entries per window. */
+    public static final int ENTRIES = 1024;
+
+    private static final long MULTIPLIER = 0x9E3779B97F4A7C15L;
+
+    private long nextIndex;
+    private long hash;
+    /** Whether the hash covers the current window from its first entry. */
+    private boolean whole;
+
+    /** Creates a hash whose first input is the entry after {@code appliedIndex}. */
+    public AppliedEntryHasher(long appliedIndex) {
+        this.nextIndex = appliedIndex + 1;
+        this.whole = appliedIndex % ENTRIES == 0;
+    }
+
+    /**
+     * Adds the next applied entry to the hash.
+     *
+     * @return whether the entry completes a full window; {@link #hash()} returns its hash until the next call
+     */
+    public boolean add(LogEntry entry) {
+        long index = entry.index();
+        if (index != nextIndex) {
+            throw new InvariantViolation("applied entry " + index + " where " + nextIndex + " was due");
+        }
+        nextIndex++;
+        if (index % ENTRIES == 1) {
+            hash = 0;
+            whole = true;
+        }
+        long content = ((long) entry.type().code() << 32 | (entry.payloadCrc() & 0xFFFFFFFFL)) ^ index * MULTIPLIER;
+        hash = Long.rotateLeft((hash ^ content) * MULTIPLIER + entry.term(), 29);
+        return whole && index % ENTRIES == 0;
+    }
+
+    public long hash() {
+        return hash;
+    }
+}

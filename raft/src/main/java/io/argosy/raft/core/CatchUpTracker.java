@@ -1,0 +1,35 @@
+package io.argosy.raft.core;
+
+/**
+ * Decides whether a replica has caught up (R51). It must be at most {@link #ENTRIES_MAX} entries behind, and have all
+ * entries that the leader had one to two seconds ago. The time condition matters when entries are large, and the count
+ * condition when nothing is being written.
+ */
+final class CatchUpTracker {
+
+    static final long ENTRIES_MAX = 1_000;
+    private static final long MARK_NANOS = 1_000_000_000;
+
+    private long markedNanos;
+    private long olderMark = Long.MAX_VALUE;
+    private long newerMark = Long.MAX_VALUE;
+
+    /** Starts tracking for a new leader, which treats all existing entries as recent. */
+    void begin(long lastIndex, long nowNanos) {
+        markedNanos = nowNanos;
+        olderMark = lastIndex;
+        newerMark = lastIndex;
+    }
+
+    void tick(long lastIndex, long nowNanos) {
+        if (nowNanos - markedNanos >= MARK_NANOS) {
+            markedNanos = nowNanos;
+            olderMark = newerMark;
+            newerMark = lastIndex;
+        }
+    }
+
+    boolean reached(long matchIndex, long lastIndex) {
+        return matchIndex >= olderMark && lastIndex - matchIndex <= ENTRIES_MAX;
+    }
+}

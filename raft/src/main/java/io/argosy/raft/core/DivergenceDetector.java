@@ -1,0 +1,64 @@
+package io.argosy.raft.core;
+
+import io.argosy.raft.ReplicaId;
+
+/**
+ * Compares the hashes of the entries that this replica applied with the hashes that the leader reports
+ * ({@link AppliedEntryHasher}). A mismatch means that two replicas disagree about a committed entry. It is unknown which is
+ * correct, so this replica stops.
+ */
+final class DivergenceDetector {
+
+    private static final int REMEMBERED = 64;
+
+    private final long[] ownEnds = new long[REMEMBERED];
+    private final long[] ownHashes = new long[REMEMBERED];
+    private final long[] leaderEnds = new long[REMEMBERED];
+    private final long[] leaderHashes = new long[REMEMBERED];
+    private long newestEnd;
+
+    /** Returns the last index of the newest window applied locally, or 0 if there is none. */
+    long newestEnd() {
+        return newestEnd;
+    }
+
+    long newestHash() {
+        return ownHashes[slot(newestEnd)];
+    }
+
+    void applied(long endIndex, long hash) {
+        int slot = slot(endIndex);
+        ownEnds[slot] = endIndex;
+        ownHashes[slot] = hash;
+        newestEnd = endIndex;
+        compare(slot, "a leader");
+    }
+
+    /**
+     * Records a hash that the leader reported, and compares it with the local hash.
+     *
+     * @param endIndex the last index of the window, or 0 if the leader reported no hash
+     */
+    void onLeaderHash(ReplicaId leader, long endIndex, long hash) {
+        if (endIndex == 0) {
+            return;
+        }
+        int slot = slot(endIndex);
+        leaderEnds[slot] = endIndex;
+        leaderHashes[slot] = hash;
+        compare(slot, leader);
+    }
+
+    private void compare(int slot, Object leader) {
+        if (ownEnds[slot] == leaderEnds[slot] && ownHashes[slot] != leaderHashes[slot]) {
+            throw new InvariantViolation(
+                    "replicas have diverged: entries " + (ownEnds[slot] - AppliedEntryHasher.ENTRIES + 1)
+                            + " to " + ownEnds[slot] + " hash to " + Long.toHexString(ownHashes[slot]) + " here and to "
+                            + Long.toHexString(leaderHashes[slot]) + " at " + leader);
+        }
+    }
+
+    private static int slot(long endIndex) {
+        return (int) (endIndex / AppliedEntryHasher.ENTRIES) & (REMEMBERED - 1);
+    }
+}

@@ -1,0 +1,539 @@
+package io.argosy.raft.core;
+
+import io.argosy.raft.LogEntry;
+import io.argosy.raft.Membership;
+import io.argosy.raft.RaftMember;
+import io.argosy.raft.RaftStatus.PeerStatus;
+import io.argosy.raft.ReplicaId;
+import io.argosy.raft.core.PeerProgress.ReplicationState;
+import io.argosy.raft.core.RaftMessage.AppendRequest;
+import io.argosy.raft.core.RaftMessage.AppendResponse;
+import io.argosy.raft.core.RaftMessage.Heartbeat;
+import io.argosy.raft.core.RaftMessage.HeartbeatResponse;
+import io.argosy.raft.core.RaftMessage.SnapshotOffer;
+import io.argosy.raft.core.RaftOutput.LogRead;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/**
+ * The leader's side of log replication. It tracks each peer's progress, decides what to send next, and computes the
+ * index that a majority has. Appends are built at the end of each event loop iteration, so the sender is always the
+ * leader of the term that they carry (R11).
+ */
+final class LogReplicator {
+
+    private final RaftCoreConfig config;
+    private final RaftLogView log;
+    private final RaftOutbox outbox;
+    private final MissingDataTracker missing;
+    private final AdaptiveElectionTimeout timeouts;
+    private PeerProgress[] peers = new PeerProgress[0];
+    private Quorum quorum = new Quorum(1);
+    private boolean selfVotes;
+
+    private List<LogRead> logReads = new ArrayList<>();
+    private boolean sendDue;
+
+    // The last batch built, which all up-to-date peers share.
+    private List<LogEntry> lastSlice = List.of();
+    private long lastSliceFrom;
+    private long lastSliceLogEnd;
+
+    LogReplicator(
+            RaftCoreConfig config,
+            RaftLogView log,
+            RaftOutbox outbox,
+            MissingDataTracker missing,
+            AdaptiveElectionTimeout timeouts) {
+        this.timeouts = timeouts;
+        this.config = config;
+        this.log = log;
+        this.outbox = outbox;
+        this.missing = missing;
+    }
+
+    /**
+     * Applies a new membership. Remaining members keep their progress. A leader replicates to removed members until
+     * {@link #dropRemoved}, but they do not count toward a quorum.
+     *
+     * @param sessions the session of each open append stream
+     */
+    void reconfigure(Membership membership, Map<ReplicaId, Long> sessions, boolean leading, long nowNanos) {
+        TreeMap<ReplicaId, PeerProgress> next = new TreeMap<>();
+        for (RaftMember member : membership.members()) {
+            if (member.id().equals(config.self())) {
+                continue;
+            }
+            int position = find(member.id());
+            PeerProgress peer = position >= 0 ? peers[position] : joining(member.id(), sessions, nowNanos);
+            peer.voter = membership.voter(member.id()).isPresent();
+            peer.priority = member.priority();
+            peer.leaving = false;
+            peer.leavesNanos = Long.MAX_VALUE;
+            next.put(member.id(), peer);
+        }
+        for (PeerProgress peer : peers) {
+            if (leading && !next.containsKey(peer.id)) {
+                peer.voter = false;
+                peer.leaving = true;
+                next.put(peer.id, peer);
+            }
+        }
+        peers = next.values().toArray(PeerProgress[]::new);
+        selfVotes = membership
+                .voter(config.self())
+                .filter(member -> member.isStore(config.storeUuid()))
+                .isPresent();
+        int voters = selfVotes ? 1 : 0;
+        for (PeerProgress peer : peers) {
+            voters += peer.voter ? 1 : 0;
+        }
+        quorum = new Quorum(Math.max(1, voters));
+        sendDue = true;
+    }
+
+    private PeerProgress joining(ReplicaId id, Map<ReplicaId, Long> sessions, long nowNanos) {
+        PeerProgress peer = new PeerProgress(id);
+        peer.begin(log.lastIndex() + 1, nowNanos);
+        Long session = sessions.get(id);
+        if (session != null) {
+            streamOpened(peer, session, nowNanos);
+        }
+        return peer;
+    }
+
+    /** Sets the time until which removed peers are still replicated to. Called when their removal is committed. */
+    void leaveAt(long untilNanos) {
+        for (PeerProgress peer : peers) {
+            if (peer.leaving && peer.leavesNanos == Long.MAX_VALUE) {
+                peer.leavesNanos = untilNanos;
+            }
+        }
+    }
+
+    void dropRemoved(long nowNanos) {
+        for (PeerProgress peer : peers) {
+            if (peer.leavesNanos != Long.MAX_VALUE && nowNanos - peer.leavesNanos >= 0) {
+                peers = Stream.of(peers).filter(p -> p != peer).toArray(PeerProgress[]::new);
+            }
+        }
+    }
+
+    /** Returns all peers, including non-voters, sorted by ID. */
+    PeerProgress[] peers() {
+        return peers;
+    }
+
+    /** Returns the peer's position in {@link #peers()}, or -1 if the ID is not a peer. */
+    int find(ReplicaId id) {
+        for (int i = 0; i < peers.length; i++) {
+            if (peers[i].id.equals(id)) {
+                return i;
+            }
+        }
+        return -1;
+    }
+
+    /** Resets all progress for a new leader, optimistically assuming that every peer has the whole log. */
+    void begin(long nowNanos) {
+        peers = Stream.of(peers).filter(peer -> !peer.leaving).toArray(PeerProgress[]::new);
+        for (PeerProgress peer : peers) {
+            peer.begin(log.lastIndex() + 1, nowNanos);
+        }
+        sendDue = true;
+    }
+
+    void streamOpened(PeerProgress peer, long session, long nowNanos) {
+        peer.session = session;
+        peer.streamOpen = true;
+        peer.matchConfirmed = false;
+        peer.readFailed = false;
+        // In-flight requests may be lost, but acknowledged entries are durable on the peer (R27).
+        long next = peer.matchIndex > 0 ? peer.matchIndex + 1 : Math.min(peer.nextIndex, log.lastIndex() + 1);
+        peer.probe(next, nowNanos);
+        sendDue = true;
+    }
+
+    void streamBroken(PeerProgress peer, long nowNanos) {
+        peer.streamOpen = false;
+        peer.probe(peer.matchIndex > 0 ? peer.matchIndex + 1 : peer.nextIndex, nowNanos);
+    }
+
+    /** Schedules a {@link #sendAppends}, because there are new entries or free in-flight capacity. */
+    void wake() {
+        sendDue = true;
+    }
+
+    boolean sendDue() {
+        return sendDue;
+    }
+
+    private void heard(PeerProgress peer, long nowNanos) {
+        if (peer.answered) {
+            timeouts.recordGap(nowNanos - peer.lastSeenNanos, nowNanos);
+        }
+        peer.recordResponse(nowNanos);
+    }
+
+    void onAppendResponse(PeerProgress peer, AppendResponse m, long nowNanos) {
+        heard(peer, nowNanos);
+        peer.diskSlow = m.diskSlow();
+        peer.appliedIndex = m.appliedIndex();
+        if (m.session() != peer.session || !peer.streamOpen) {
+            return;
+        }
+        peer.progressNanos = nowNanos;
+        sendDue = true;
+        if (m.rejected()) {
+            onRejected(peer, m, nowNanos);
+        } else {
+            onAccepted(peer, m.index(), nowNanos);
+        }
+    }
+
+    private void onAccepted(PeerProgress peer, long index, long nowNanos) {
+        if (index > log.lastIndex()) {
+            throw new InvariantViolation(
+                    "replica " + peer.id + " matches up to " + index + " but the log ends at " + log.lastIndex());
+        }
+        peer.matchConfirmed = true;
+        if (index > peer.matchIndex) {
+            peer.matchIndex = index;
+        }
+        if (peer.nextIndex <= peer.matchIndex) {
+            peer.nextIndex = peer.matchIndex + 1;
+        }
+        peer.inflight.freeUpTo(index);
+        if (peer.state != ReplicationState.REPLICATE
+                && index + 1 >= peer.nextIndex
+                && peer.nextIndex >= log.firstIndex()) {
+            peer.state = ReplicationState.REPLICATE;
+            peer.probeSent = false;
+            peer.progressNanos = nowNanos;
+        }
+    }
+
+    /** Handles a rejected append. Ignores stale rejections, and never advances the match index (R19). */
+    private void onRejected(PeerProgress peer, AppendResponse m, long nowNanos) {
+        long refused = m.index();
+        if (refused < peer.matchIndex || peer.state == ReplicationState.SNAPSHOT) {
+            return;
+        }
+        if (refused == peer.matchIndex && refused > 0) {
+            if (peer.matchConfirmed) {
+                return;
+            }
+            // The first response on a new stream shows that the peer has lost acknowledged entries: its directory was
+            // restored from a backup, or it lost power with asynchronous flush. Reset its progress.
+            peer.matchIndex = 0;
+        } else if (peer.state == ReplicationState.PROBE && refused != peer.nextIndex - 1) {
+            return;
+        }
+        long hint = Math.max(Math.min(m.hintIndex(), refused - 1), peer.matchIndex);
+        if (hint < log.firstIndex() - 1) {
+            peer.probe(hint + 1, nowNanos);
+            enterSnapshot(peer);
+        } else {
+            peer.probe(log.lastIndexWithTermAtMost(hint, m.hintTerm()) + 1, nowNanos);
+        }
+    }
+
+    void onHeartbeatResponse(PeerProgress peer, HeartbeatResponse m, long nowNanos) {
+        heard(peer, nowNanos);
+        peer.diskSlow = m.diskSlow();
+        peer.appliedIndex = m.appliedIndex();
+        peer.completeFrom = m.completeFrom();
+        peer.confirmedRound = Math.max(peer.confirmedRound, m.readRound());
+    }
+
+    /** Retries unanswered appends, because the transport may lose messages. Called once per heartbeat interval. */
+    void retry(long nowNanos) {
+        for (PeerProgress peer : peers) {
+            if (peer.readFailed && nowNanos - peer.readRetryNanos >= 0) {
+                peer.readFailed = false;
+                sendDue = true;
+            }
+            boolean silent = nowNanos - peer.progressNanos >= config.heartbeatNanos();
+            if (peer.streamOpen && silent) {
+                if (peer.state == ReplicationState.PROBE && peer.probeSent) {
+                    peer.probeSent = false;
+                    peer.emptyAppendDue = true;
+                    sendDue = true;
+                } else if (peer.state == ReplicationState.REPLICATE && !peer.inflight.isEmpty()) {
+                    peer.emptyAppendDue = true;
+                    sendDue = true;
+                } else if (peer.state == ReplicationState.SNAPSHOT
+                        && nowNanos - peer.progressNanos >= config.electionMaxNanos()) {
+                    // The peer may have more than it has acknowledged. Probe the last trimmed index, whose term is
+                    // known.
+                    peer.nextIndex = log.firstIndex();
+                    peer.emptyAppendDue = true;
+                    peer.offerDue = true;
+                    sendDue = true;
+                }
+            }
+        }
+    }
+
+    /** Builds all append requests of this iteration. */
+    void sendAppends(long term, long commitIndex, long nowNanos) {
+        sendDue = false;
+        for (PeerProgress peer : peers) {
+            if (peer.streamOpen && !peer.readFailed) {
+                sendAppends(peer, term, commitIndex, nowNanos);
+            }
+        }
+        lastSlice = List.of();
+        lastSliceFrom = 0;
+    }
+
+    private void sendAppends(PeerProgress peer, long term, long commitIndex, long nowNanos) {
+        if (peer.offerDue) {
+            peer.offerDue = false;
+            long prev = log.firstIndex() - 1;
+            outbox.now(peer.id, new SnapshotOffer(term, prev, log.termAt(prev)));
+        }
+        if (peer.emptyAppendDue) {
+            peer.emptyAppendDue = false;
+            long prev = peer.nextIndex - 1;
+            if (prev >= log.firstIndex() - 1) {
+                send(peer, term, commitIndex, prev, List.of());
+                peer.probeSent = peer.state == ReplicationState.PROBE;
+                peer.progressNanos = nowNanos;
+            } else {
+                // The in-flight requests were lost, and the log has since been trimmed beyond them.
+                enterSnapshot(peer);
+                sendAppends(peer, term, commitIndex, nowNanos);
+                return;
+            }
+        }
+        while (canSend(peer)) {
+            if (peer.nextIndex < log.firstIndex()) {
+                enterSnapshot(peer);
+                sendAppends(peer, term, commitIndex, nowNanos);
+                return;
+            }
+            if (peer.nextIndex <= log.lastIndex() && peer.nextIndex < log.tailFirst()) {
+                readFromDisk(peer);
+                return;
+            }
+            List<LogEntry> entries = slice(peer.nextIndex);
+            sendEntries(peer, term, commitIndex, entries, nowNanos);
+        }
+    }
+
+    private boolean canSend(PeerProgress peer) {
+        return switch (peer.state) {
+            case PROBE -> !peer.probeSent && peer.readFrom == 0;
+            case REPLICATE ->
+                peer.nextIndex <= log.lastIndex()
+                        && peer.readFrom == 0
+                        && peer.inflight.hasCapacity(config.windowBytes());
+            case SNAPSHOT -> false;
+        };
+    }
+
+    private void enterSnapshot(PeerProgress peer) {
+        peer.state = ReplicationState.SNAPSHOT;
+        peer.offerDue = true;
+        peer.inflight.clear();
+    }
+
+    private void readFromDisk(PeerProgress peer) {
+        peer.readFrom = peer.nextIndex;
+        logReads.add(new LogRead(peer.id, peer.session, peer.nextIndex, config.batchBytesMax()));
+    }
+
+    /** Sends entries that were read from the disk for a peer, if they still match the log and the peer's next index. */
+    void onLogRead(
+            PeerProgress peer, long session, List<LogEntry> entries, long term, long commitIndex, long nowNanos) {
+        long from = peer.readFrom;
+        if (from == 0 || session != peer.session || !peer.streamOpen) {
+            return;
+        }
+        peer.readFrom = 0;
+        sendDue = true;
+        if (entries.isEmpty()) {
+            // Never answered by an append without entries: the peer would take it for a match (R22).
+            peer.probe(peer.nextIndex, nowNanos);
+            peer.readFailed = true;
+            peer.readRetryNanos = nowNanos + config.electionMaxNanos();
+            return;
+        }
+        if (from != peer.nextIndex || from < log.firstIndex() || !matchesLog(entries, from)) {
+            return;
+        }
+        sendEntries(peer, term, commitIndex, entries, nowNanos);
+    }
+
+    private boolean matchesLog(List<LogEntry> entries, long from) {
+        for (int i = 0; i < entries.size(); i++) {
+            LogEntry entry = entries.get(i);
+            long index = from + i;
+            if (entry.index() != index || index > log.lastIndex() || log.termAt(index) != entry.term()) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private void sendEntries(PeerProgress peer, long term, long commitIndex, List<LogEntry> entries, long nowNanos) {
+        send(peer, term, commitIndex, peer.nextIndex - 1, entries);
+        if (peer.state == ReplicationState.PROBE) {
+            peer.probeSent = true;
+            peer.progressNanos = nowNanos;
+            return;
+        }
+        if (peer.inflight.isEmpty()) {
+            peer.progressNanos = nowNanos;
+        }
+        long sizeBytes = 0;
+        for (int i = 0; i < entries.size(); i++) {
+            sizeBytes += entries.get(i).frameBytes();
+        }
+        peer.nextIndex += entries.size();
+        peer.inflight.add(peer.nextIndex - 1, sizeBytes);
+    }
+
+    private void send(PeerProgress peer, long term, long commitIndex, long prev, List<LogEntry> entries) {
+        boolean acknowledged = prev > 0 && prev <= peer.matchIndex;
+        outbox.now(
+                peer.id,
+                new AppendRequest(term, prev, log.termAt(prev), commitIndex, peer.session, entries, acknowledged));
+    }
+
+    private List<LogEntry> slice(long from) {
+        if (from > log.lastIndex()) {
+            return List.of();
+        }
+        if (from != lastSliceFrom || lastSliceLogEnd != log.lastIndex()) {
+            lastSlice = log.slice(from, config.batchBytesMax());
+            lastSliceFrom = from;
+            lastSliceLogEnd = log.lastIndex();
+        }
+        return lastSlice;
+    }
+
+    void sendHeartbeats(long term, long commitIndex, long readRound, DivergenceDetector divergence) {
+        for (PeerProgress peer : peers) {
+            outbox.now(
+                    peer.id,
+                    new Heartbeat(
+                            term,
+                            commitIndex,
+                            readRound,
+                            peer.session,
+                            divergence.newestEnd(),
+                            divergence.newestHash()));
+        }
+    }
+
+    /**
+     * Returns the highest index that is durable on a majority. The leader counts only with its durable index, and not
+     * at all once it has removed itself (R52).
+     */
+    long majorityMatch(long selfDurableIndex) {
+        long[] slots = quorum.slots();
+        int count = 0;
+        if (selfVotes) {
+            slots[count++] = selfDurableIndex;
+        }
+        for (PeerProgress peer : peers) {
+            if (peer.voter) {
+                slots[count++] = peer.matchIndex;
+            }
+        }
+        return quorum.reached();
+    }
+
+    /** Returns the highest ReadIndex round that a majority has acknowledged. */
+    long majorityRound() {
+        long[] slots = quorum.slots();
+        int count = 0;
+        if (selfVotes) {
+            slots[count++] = Long.MAX_VALUE;
+        }
+        for (PeerProgress peer : peers) {
+            if (peer.voter) {
+                slots[count++] = peer.confirmedRound;
+            }
+        }
+        return quorum.reached();
+    }
+
+    /** Returns whether a majority has responded within the time span. This replica counts if it is a voter. */
+    boolean heardFromMajority(long nowNanos, long spanNanos) {
+        int heard = selfVotes ? 1 : 0;
+        for (PeerProgress peer : peers) {
+            if (peer.voter && nowNanos - peer.lastSeenNanos < spanNanos) {
+                heard++;
+            }
+        }
+        return heard >= quorum.majority();
+    }
+
+    /**
+     * Returns whether some voter is responsive, is replicating and has a healthy disk, so that it could be the leader.
+     */
+    boolean hasHealthySuccessor(long nowNanos, long spanNanos) {
+        for (PeerProgress peer : peers) {
+            if (peer.voter
+                    && !peer.diskSlow
+                    && peer.state == ReplicationState.REPLICATE
+                    && nowNanos - peer.lastSeenNanos < spanNanos) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Returns whether the peer is backfilling. A peer that gets a snapshot will lack the entries before it. */
+    boolean isBackfilling(PeerProgress peer) {
+        return peer.state == ReplicationState.SNAPSHOT || missing.isNeededBelow(peer.completeFrom);
+    }
+
+    boolean hasLogReads() {
+        return !logReads.isEmpty();
+    }
+
+    List<LogRead> takeLogReads() {
+        if (logReads.isEmpty()) {
+            return List.of();
+        }
+        List<LogRead> taken = logReads;
+        logReads = new ArrayList<>();
+        return taken;
+    }
+
+    List<PeerStatus> status(CatchUpTracker catchUp, long nowNanos) {
+        List<PeerStatus> status = new ArrayList<>(peers.length);
+        for (PeerProgress peer : peers) {
+            status.add(new PeerStatus(
+                    peer.id,
+                    peer.matchIndex,
+                    peer.nextIndex,
+                    peer.inflight.bytes(),
+                    peer.state.name(),
+                    peer.streamOpen,
+                    peer.leaving
+                            ? PeerStatus.MemberRole.LEAVING
+                            : peer.voter ? PeerStatus.MemberRole.VOTER : PeerStatus.MemberRole.LEARNER,
+                    peer.appliedIndex,
+                    peer.matchConfirmed && catchUp.reached(peer.matchIndex, log.lastIndex()),
+                    peer.diskSlow,
+                    isBackfilling(peer),
+                    !isLive(peer, nowNanos),
+                    nowNanos - peer.lastSeenNanos,
+                    peer.answered));
+        }
+        return status;
+    }
+
+    /** Returns whether the peer has an open stream and has responded within the maximum election timeout. */
+    boolean isLive(PeerProgress peer, long nowNanos) {
+        return peer.streamOpen && nowNanos - peer.lastSeenNanos < config.electionMaxNanos();
+    }
+}

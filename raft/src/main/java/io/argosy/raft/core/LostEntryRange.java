@@ -1,0 +1,17 @@
+package io.argosy.raft.core;
+
+/**
+ * An inclusive range of entries that are corrupt or missing on the local disk.
+ *
+ * @param termsKnown whether the terms of these entries are known, so that a peer's copy can be verified as the same
+ *     entry
+ * @param doubtful whether nothing proves that the entries were ever durable locally, as after a torn write. Otherwise
+ *     this replica may have acknowledged them
+ */
+public record LostEntryRange(long from, long to, boolean termsKnown, boolean doubtful) {
+    public LostEntryRange {
+        if (from < 1 || to < from) {
+            throw new IllegalArgumentException("indexes " + from + " to " + to);
+        }
+    }
+}

@@ -1,0 +1,90 @@
+package io.argosy.raft.core;
+
+import io.argosy.raft.Membership;
+import io.argosy.raft.core.RestoredRaftState.IndexedMembership;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The memberships in the log. The latest one is in effect even if it is uncommitted (Raft dissertation, 4.1), and
+ * truncating it restores the previous one (R50). Uncommitted memberships of several terms may follow each other.
+ */
+final class MembershipHistory {
+
+    private final ArrayList<IndexedMembership> configs;
+
+    MembershipHistory(List<IndexedMembership> configs) {
+        this.configs = new ArrayList<>(configs);
+    }
+
+    /** Returns the membership in effect, or empty while this store belongs to no group. */
+    Optional<IndexedMembership> current() {
+        return configs.isEmpty() ? Optional.empty() : Optional.of(configs.get(configs.size() - 1));
+    }
+
+    /** Returns the log index of the membership in effect, or 0 if there is none. */
+    long currentIndex() {
+        return configs.isEmpty() ? 0 : configs.get(configs.size() - 1).index();
+    }
+
+    /** Returns the membership that was in effect at the index, if it is still known (R25). */
+    Optional<IndexedMembership> at(long index) {
+        for (int i = configs.size() - 1; i >= 0; i--) {
+            if (configs.get(i).index() <= index) {
+                return Optional.of(configs.get(i));
+            }
+        }
+        return Optional.empty();
+    }
+
+    void append(long index, Membership membership) {
+        if (index <= currentIndex()) {
+            throw new InvariantViolation("membership at " + index + " follows one at " + currentIndex());
+        }
+        configs.add(new IndexedMembership(index, membership));
+    }
+
+    /**
+     * Replaces the memberships up to the index with those on disk, because a repaired entry may contain a different
+     * membership than was assumed. Returns whether the membership in effect has changed.
+     */
+    boolean learn(List<IndexedMembership> onDisk, long upTo) {
+        Optional<IndexedMembership> before = current();
+        List<IndexedMembership> learned = new ArrayList<>();
+        onDisk.stream().filter(c -> c.index() <= upTo).forEach(learned::add);
+        if (learned.isEmpty()) {
+            return false;
+        }
+        configs.stream().filter(c -> c.index() > upTo).forEach(learned::add);
+        configs.clear();
+        configs.addAll(learned);
+        return !current().equals(before);
+    }
+
+    /** Removes the memberships at and after the index. Returns whether the membership in effect has changed. */
+    boolean truncateFrom(long index) {
+        boolean changed = false;
+        while (!configs.isEmpty() && currentIndex() >= index) {
+            configs.remove(configs.size() - 1);
+            changed = true;
+        }
+        if (changed && configs.isEmpty()) {
+            throw new InvariantViolation("truncation from " + index + " leaves no membership");
+        }
+        return changed;
+    }
+
+    /** Resets the history to the membership of an installed snapshot (R25). */
+    void resetTo(IndexedMembership config) {
+        configs.clear();
+        configs.add(config);
+    }
+
+    /** Discards the memberships that were superseded at or before the index, which can no longer be truncated. */
+    void forgetBelow(long index) {
+        while (configs.size() > 1 && configs.get(1).index() <= index) {
+            configs.remove(0);
+        }
+    }
+}

@@ -1,0 +1,197 @@
+package io.argosy.raft.core;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalLong;
+
+/**
+ * Tracks the data that this replica lacks and must fetch: corrupt entries, needed entries before the start of its log,
+ * and the state itself while it waits for a snapshot.
+ */
+final class MissingDataTracker {
+
+    /** The lost ranges, in ascending order. */
+    private List<LostEntryRange> damaged = List.of();
+    /** The index from which the log has no trimmed or corrupt entries. */
+    private long completeFrom;
+    /** The lowest index that the state still refers to. */
+    private long neededFrom = Long.MAX_VALUE;
+
+    /** The time since which this replica has been campaigning without finding a leader. */
+    private OptionalLong leaderless = OptionalLong.empty();
+
+    private boolean installing;
+    /** The minimum index of the snapshot that the state needs, or empty if it needs none. */
+    private OptionalLong neededSnapshot = OptionalLong.empty();
+    /** Whether the snapshot is needed because a lost entry cannot be applied. */
+    private boolean stoppedByLoss;
+
+    /**
+     * Replaces the lost ranges, and returns whether they changed.
+     *
+     * @param durableIndex the last index on disk; corruption reported beyond it predates a truncation and is ignored
+     */
+    boolean damaged(List<LostEntryRange> ranges, long durableIndex) {
+        List<LostEntryRange> before = damaged;
+        damaged = cut(ranges, durableIndex + 1);
+        if (stoppedByLoss && neededSnapshot.isPresent() && !isLost(neededSnapshot.getAsLong())) {
+            neededSnapshot = OptionalLong.empty(); // The entry was repaired from a peer.
+        }
+        return !damaged.equals(before);
+    }
+
+    List<LostEntryRange> damaged() {
+        return damaged;
+    }
+
+    /** Removes the lost ranges at and after a truncation. Returns whether this removed the last of them. */
+    boolean truncateFrom(long index) {
+        if (damaged.isEmpty()) {
+            return false;
+        }
+        damaged = cut(damaged, index);
+        return damaged.isEmpty();
+    }
+
+    private static List<LostEntryRange> cut(List<LostEntryRange> ranges, long index) {
+        List<LostEntryRange> left = new ArrayList<>();
+        for (LostEntryRange range : ranges) {
+            if (range.from() < index) {
+                left.add(new LostEntryRange(
+                        range.from(), Math.min(range.to(), index - 1), range.termsKnown(), range.doubtful()));
+            }
+        }
+        return List.copyOf(left);
+    }
+
+    /** Returns the index of the first lost entry after the index, or 0 if there is none. */
+    long firstLostAfter(long index) {
+        for (LostEntryRange range : damaged) {
+            if (range.to() > index) {
+                return Math.max(range.from(), index + 1);
+            }
+        }
+        return 0;
+    }
+
+    /** Like {@link #firstLostAfter}, but considers only entries whose terms are also lost. */
+    long firstUnknownAfter(long index) {
+        for (LostEntryRange range : damaged) {
+            if (range.to() > index && !range.termsKnown()) {
+                return Math.max(range.from(), index + 1);
+            }
+        }
+        return 0;
+    }
+
+    private boolean isLost(long index) {
+        return firstLostAfter(index - 1) == index;
+    }
+
+    /** Returns whether both the entry and its term are lost. */
+    boolean isUnknown(long index) {
+        for (LostEntryRange range : damaged) {
+            if (range.from() <= index && index <= range.to()) {
+                return !range.termsKnown();
+            }
+        }
+        return false;
+    }
+
+    /** Returns the first index after the given one whose term is known. */
+    long firstKnownAfter(long index) {
+        long next = index + 1;
+        for (LostEntryRange range : damaged) {
+            if (range.from() <= next && next <= range.to() && !range.termsKnown()) {
+                next = range.to() + 1;
+            }
+        }
+        return next;
+    }
+
+    /** Returns whether the entry is lost and nothing proves that it was ever durable locally. */
+    boolean isDoubtful(long index) {
+        for (LostEntryRange range : damaged) {
+            if (range.from() <= index && index <= range.to()) {
+                return range.doubtful();
+            }
+        }
+        return false;
+    }
+
+    boolean isIntact() {
+        return damaged.isEmpty();
+    }
+
+    /**
+     * Returns the highest index that this replica may acknowledge. A corrupt entry still counts if it is already
+     * committed. Otherwise it does not, because this disk no longer has it (R32).
+     */
+    long ackableIndex(long verified, long commitIndex) {
+        long lost = firstLostAfter(commitIndex);
+        return lost == 0 ? verified : Math.min(verified, lost - 1);
+    }
+
+    void setLogRange(long completeFromIndex, long neededFromIndex) {
+        completeFrom = completeFromIndex;
+        neededFrom = Math.max(1, neededFromIndex);
+    }
+
+    /**
+     * Returns the start of the complete log as reported to peers. A replica that needs a snapshot reports no entries.
+     */
+    long completeFrom() {
+        return needsSnapshot() ? Long.MAX_VALUE - 1 : completeFrom;
+    }
+
+    /** Returns whether entries below the index are still needed. */
+    boolean isNeededBelow(long index) {
+        return index > neededFrom;
+    }
+
+    boolean isBackfilling() {
+        return isNeededBelow(completeFrom);
+    }
+
+    /**
+     * Returns whether this backfilling replica should ask replicas with a complete log to campaign instead. It does so
+     * only for a limited time, and then campaigns normally (R10).
+     */
+    boolean letsOthersLead(long nowNanos, long spanNanos) {
+        if (leaderless.isEmpty()) {
+            leaderless = OptionalLong.of(nowNanos);
+        }
+        return isBackfilling() && nowNanos - leaderless.getAsLong() < spanNanos;
+    }
+
+    void leaderHeard() {
+        leaderless = OptionalLong.empty();
+    }
+
+    /** Records that the state needs a snapshot, because no replica has the entries up to the index any more. */
+    void needSnapshot(long upToIndex) {
+        stoppedByLoss = isLost(upToIndex) && (neededSnapshot.isEmpty() || stoppedByLoss);
+        neededSnapshot = OptionalLong.of(Math.max(upToIndex, neededSnapshot.orElse(0)));
+    }
+
+    boolean needsSnapshot() {
+        return neededSnapshot.isPresent();
+    }
+
+    boolean isHelpedBy(long snapshotIndex) {
+        return neededSnapshot.isPresent() && snapshotIndex >= neededSnapshot.getAsLong();
+    }
+
+    void installed() {
+        neededSnapshot = OptionalLong.empty();
+        installing = false;
+    }
+
+    boolean installing() {
+        return installing;
+    }
+
+    void installing(boolean begun) {
+        installing = begun;
+    }
+}

@@ -1,0 +1,34 @@
+package io.argosy.raft.core;
+
+/**
+ * The core's monotonic clock, which excludes the periods in which this process was paused. A paused replica cannot
+ * receive heartbeats, so it must not conclude that its leader is unresponsive (R48).
+ */
+final class PauseAwareClock {
+
+    /** A gap between two inputs that exceeds this threshold counts as a pause of this process. */
+    private final long pauseNanos;
+    /** The time by which a pause advances the clock. */
+    private final long tickNanos;
+
+    private long lastSeenNanos;
+    private long skippedNanos;
+
+    PauseAwareClock(long pauseNanos, long tickNanos, long nowNanos) {
+        this.pauseNanos = pauseNanos;
+        this.tickNanos = tickNanos;
+        this.lastSeenNanos = nowNanos;
+    }
+
+    /** Returns the current time without pauses. The result never decreases. */
+    long advance(long nowNanos) {
+        long passedNanos = nowNanos - lastSeenNanos;
+        if (passedNanos > 0) {
+            lastSeenNanos = nowNanos;
+            if (passedNanos > pauseNanos) {
+                skippedNanos += passedNanos - tickNanos;
+            }
+        }
+        return lastSeenNanos - skippedNanos;
+    }
+}

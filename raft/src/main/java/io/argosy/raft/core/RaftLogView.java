@@ -1,0 +1,404 @@
+package io.argosy.raft.core;
+
+import io.argosy.raft.LogEntry;
+import io.argosy.raft.core.RestoredRaftState.TermStart;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+import java.util.OptionalLong;
+
+/**
+ * The core's in-memory view of the log: the first and last index, the term of every index, and the newest entries. It
+ * stores the first index of each term, so the term of any index is known without I/O.
+ *
+ * <pre>
+ * firstIndex - 1        term known, entry trimmed
+ * firstIndex  ..        on disk only
+ * tailFirst   ..        on disk and in memory
+ * handed + 1  .. last   in memory, not yet passed to the log writer
+ * </pre>
+ */
+final class RaftLogView {
+
+    private static final int RING_MIN = 1 << 10;
+
+    private long firstIndex;
+    private long lastIndex;
+
+    // Parallel ascending arrays. The term of an index is that of the last start at or below the index.
+    private long[] termStarts = new long[8];
+    private long[] termValues = new long[8];
+    private int termCount;
+
+    /** Whether the term of {@code firstIndex - 1} is known. False if the first segment is lost. */
+    private boolean frontKnown;
+
+    // Ring buffer of the entries tailFirst..lastIndex, at [index & mask]. The cumulative array has the running total of
+    // frame bytes since startup.
+    private LogEntry[] ring;
+    private long[] cumulative;
+    private int mask;
+    private long tailFirst;
+    private long cumulativeBeforeTail;
+    private long cumulativeLast;
+
+    private long submitted;
+    private OptionalLong truncateFrom = OptionalLong.empty();
+
+    RaftLogView(long firstIndex, long lastIndex, List<TermStart> terms) {
+        if (firstIndex < 1 || lastIndex < firstIndex - 1) {
+            throw new InvariantViolation("restored log is [" + firstIndex + ", " + lastIndex + "]");
+        }
+        this.firstIndex = firstIndex;
+        this.lastIndex = lastIndex;
+        this.tailFirst = lastIndex + 1;
+        this.submitted = lastIndex;
+        this.ring = new LogEntry[RING_MIN];
+        this.cumulative = new long[RING_MIN];
+        this.mask = RING_MIN - 1;
+        pushTerm(0, 0);
+        for (TermStart start : terms) {
+            if (start.firstIndex() <= lastIndex) {
+                pushTerm(start.firstIndex(), start.term());
+            }
+        }
+        if (firstIndex > 1 && terms.isEmpty()) {
+            throw new InvariantViolation("restored log [" + firstIndex + ", " + lastIndex + "] has no terms");
+        }
+        this.frontKnown = isFrontIn(terms);
+    }
+
+    private boolean isFrontIn(List<TermStart> terms) {
+        return firstIndex == 1 || (!terms.isEmpty() && terms.get(0).firstIndex() < firstIndex);
+    }
+
+    /** Returns whether the index is {@code firstIndex - 1} and its term is lost. */
+    boolean isUnknownFront(long index) {
+        return !frontKnown && index == firstIndex - 1;
+    }
+
+    /** Sets the lost term of the index before an empty log to the term that the leader reported. */
+    void knowFront(long index, long term) {
+        if (isUnknownFront(index) && lastIndex == index) {
+            pushTerm(index, term);
+            frontKnown = true;
+        }
+    }
+
+    long firstIndex() {
+        return firstIndex;
+    }
+
+    long lastIndex() {
+        return lastIndex;
+    }
+
+    long lastTerm() {
+        return termValues[termCount - 1];
+    }
+
+    /** Returns the lowest index whose entry is in memory, or {@code lastIndex + 1} if there is none. */
+    long tailFirst() {
+        return tailFirst;
+    }
+
+    /** Returns the term of an index from {@code firstIndex - 1} to {@code lastIndex}. */
+    long termAt(long index) {
+        if (index < firstIndex - 1 || index > lastIndex) {
+            throw new InvariantViolation(
+                    "term of index " + index + " asked of log [" + firstIndex + ", " + lastIndex + "]");
+        }
+        int i = termCount - 1;
+        while (termStarts[i] > index) {
+            i--;
+        }
+        return termValues[i];
+    }
+
+    /**
+     * Returns the highest index at or below {@code index} whose term is at most {@code term}, or {@code firstIndex - 1}
+     * if there is none. The leader and the follower use it to skip whole terms when their logs conflict.
+     */
+    long lastIndexWithTermAtMost(long index, long term) {
+        long candidate = Math.min(index, lastIndex);
+        for (int i = termCount - 1; i >= 0 && candidate >= firstIndex; i--) {
+            if (termStarts[i] <= candidate) {
+                if (termValues[i] <= term) {
+                    return candidate;
+                }
+                candidate = termStarts[i] - 1;
+            }
+        }
+        return Math.max(candidate, firstIndex - 1);
+    }
+
+    void append(LogEntry entry) {
+        long index = entry.index();
+        if (index != lastIndex + 1 || entry.term() < lastTerm()) {
+            throw new InvariantViolation("append of " + entry + " after index " + lastIndex + " of term " + lastTerm());
+        }
+        if (index - tailFirst >= ring.length) {
+            grow();
+        }
+        int slot = (int) index & mask;
+        ring[slot] = entry;
+        cumulativeLast += entry.frameBytes();
+        cumulative[slot] = cumulativeLast;
+        lastIndex = index;
+        if (entry.term() > lastTerm()) {
+            pushTerm(index, entry.term());
+        }
+    }
+
+    /** Removes the entries at and after the index. */
+    void truncateFrom(long index) {
+        if (index <= firstIndex - 1 || index > lastIndex) {
+            throw new InvariantViolation(
+                    "truncation from " + index + " of log [" + firstIndex + ", " + lastIndex + "]");
+        }
+        for (long i = Math.max(index, tailFirst); i <= lastIndex; i++) {
+            clearSlot(i);
+        }
+        lastIndex = index - 1;
+        if (tailFirst > index) {
+            tailFirst = index;
+        }
+        cumulativeLast = cumulativeAt(lastIndex);
+        while (termStarts[termCount - 1] > lastIndex) {
+            termCount--;
+        }
+        if (submitted >= index) {
+            submitted = index - 1;
+            if (truncateFrom.isEmpty() || truncateFrom.getAsLong() > index) {
+                truncateFrom = OptionalLong.of(index);
+            }
+        }
+    }
+
+    /** Returns the entry, which must be in memory. */
+    LogEntry get(long index) {
+        if (index < tailFirst || index > lastIndex) {
+            throw new InvariantViolation("entry " + index + " asked of tail [" + tailFirst + ", " + lastIndex + "]");
+        }
+        return ring[(int) index & mask];
+    }
+
+    /** Returns the frame bytes of the in-memory entries after the index. */
+    long bytesAfter(long index) {
+        return cumulativeLast - cumulativeAt(Math.min(index, lastIndex));
+    }
+
+    /** Returns at least one entry and up to {@code bytesMax} frame bytes. The entries must be in memory. */
+    List<LogEntry> slice(long from, int bytesMax) {
+        long limit = cumulativeAt(from - 1) + bytesMax;
+        long to = from;
+        if (cumulativeLast <= limit) {
+            to = lastIndex;
+        } else {
+            while (to < lastIndex && cumulative[(int) (to + 1) & mask] <= limit) {
+                to++;
+            }
+        }
+        return copy(from, to);
+    }
+
+    /** Evicts the oldest entries from memory until the size limit is met, but no entry after {@code upTo}. */
+    void evict(long upTo, long tailBytesMax) {
+        while (tailFirst <= upTo && tailFirst <= lastIndex && cumulativeLast - cumulativeBeforeTail > tailBytesMax) {
+            dropOldest();
+        }
+    }
+
+    /** Records that the log on disk was trimmed and now starts at the index. */
+    void trim(long newFirstIndex) {
+        if (newFirstIndex <= firstIndex) {
+            return;
+        }
+        if (newFirstIndex > lastIndex + 1) {
+            throw new InvariantViolation("trim to " + newFirstIndex + " beyond last index " + lastIndex);
+        }
+        firstIndex = newFirstIndex;
+        frontKnown = true;
+        while (tailFirst < firstIndex && tailFirst <= lastIndex) {
+            dropOldest();
+        }
+        int drop = 0;
+        while (drop + 1 < termCount && termStarts[drop + 1] <= firstIndex - 1) {
+            drop++;
+        }
+        System.arraycopy(termStarts, drop, termStarts, 0, termCount - drop);
+        System.arraycopy(termValues, drop, termValues, 0, termCount - drop);
+        termCount -= drop;
+    }
+
+    /** Resets the log to be empty and start after an installed snapshot. */
+    void resetAfter(long index, long term) {
+        for (long i = tailFirst; i <= lastIndex; i++) {
+            clearSlot(i);
+        }
+        cumulativeBeforeTail = cumulativeLast;
+        firstIndex = index + 1;
+        frontKnown = true;
+        lastIndex = index;
+        tailFirst = index + 1;
+        submitted = index;
+        truncateFrom = OptionalLong.empty();
+        termStarts[0] = index;
+        termValues[0] = term;
+        termCount = 1;
+    }
+
+    /**
+     * Lowers the first index after older entries were backfilled.
+     *
+     * @param older the terms of the entries before the previous first index
+     */
+    void prepend(long newFirstIndex, List<TermStart> older) {
+        if (newFirstIndex >= firstIndex) {
+            return;
+        }
+        long[] starts = termStarts;
+        long[] values = termValues;
+        int count = termCount;
+        long oldFirst = firstIndex;
+        termStarts = new long[count + older.size() + 1];
+        termValues = new long[count + older.size() + 1];
+        termCount = 0;
+        for (TermStart start : older) {
+            if (start.firstIndex() < oldFirst) {
+                pushTerm(start.firstIndex(), start.term());
+            }
+        }
+        for (int i = 0; i < count; i++) {
+            // The backfilled terms also cover the entry before the previous first index. A log that was opened at that
+            // index knows only the last of those terms, and term 0 for index 0. If the first segment is lost, the term
+            // assumed for the previous first index may be lower than the backfilled terms.
+            boolean applies = i == count - 1 || starts[i + 1] > oldFirst;
+            if (applies && (termCount == 0 || values[i] >= termValues[termCount - 1])) {
+                pushTerm(Math.max(starts[i], oldFirst), values[i]);
+            }
+        }
+        firstIndex = newFirstIndex;
+        frontKnown = isFrontIn(older);
+    }
+
+    /** Replaces the terms up to the index, without changing the entries. */
+    void replaceTerms(List<TermStart> terms, long upTo) {
+        if (upTo < firstIndex) {
+            return;
+        }
+        frontKnown |= isFrontIn(terms);
+        long[] starts = termStarts;
+        long[] values = termValues;
+        int count = termCount;
+        long nextTerm = upTo < lastIndex ? termAt(upTo + 1) : 0;
+        termStarts = new long[count + terms.size() + 1];
+        termValues = new long[count + terms.size() + 1];
+        termCount = 0;
+        // The log on disk may be trimmed further than this view. Keep the terms that it no longer lists.
+        long saidFrom = terms.isEmpty() ? Long.MAX_VALUE : terms.get(0).firstIndex();
+        for (int i = 0; i < count && starts[i] <= upTo; i++) {
+            if (i == 0 || starts[i] < saidFrom) {
+                pushTerm(starts[i], values[i]);
+            }
+        }
+        for (TermStart start : terms) {
+            if (start.firstIndex() <= upTo && start.firstIndex() > starts[0]) {
+                pushTerm(start.firstIndex(), start.term());
+            }
+        }
+        // The term that was assumed for lost entries after the index may have been too low.
+        if (upTo < lastIndex) {
+            pushTerm(upTo + 1, Math.max(nextTerm, lastTerm()));
+        }
+        for (int i = 0; i < count; i++) {
+            if (starts[i] > upTo + 1) {
+                pushTerm(starts[i], Math.max(values[i], lastTerm()));
+            }
+        }
+    }
+
+    /** Records entry 1 of term 0, which the store wrote directly when it joined the group. */
+    void bootstrapped() {
+        if (lastIndex != 0) {
+            throw new InvariantViolation("adopted with a log up to " + lastIndex);
+        }
+        lastIndex = 1;
+        tailFirst = 2;
+        submitted = 1;
+    }
+
+    boolean hasUnsubmitted() {
+        return submitted < lastIndex || truncateFrom.isPresent();
+    }
+
+    /** Returns and clears the pending truncation, which must be written before the entries of {@link #takeUnsubmitted}. */
+    OptionalLong takeTruncation() {
+        OptionalLong taken = truncateFrom;
+        truncateFrom = OptionalLong.empty();
+        return taken;
+    }
+
+    List<LogEntry> takeUnsubmitted() {
+        if (submitted == lastIndex) {
+            return List.of();
+        }
+        List<LogEntry> taken = copy(submitted + 1, lastIndex);
+        submitted = lastIndex;
+        return taken;
+    }
+
+    private List<LogEntry> copy(long from, long to) {
+        int count = (int) (to - from + 1);
+        LogEntry[] entries = new LogEntry[count];
+        int start = (int) from & mask;
+        int untilWrap = Math.min(count, ring.length - start);
+        System.arraycopy(ring, start, entries, 0, untilWrap);
+        System.arraycopy(ring, 0, entries, untilWrap, count - untilWrap);
+        return Collections.unmodifiableList(Arrays.asList(entries));
+    }
+
+    private long cumulativeAt(long index) {
+        return index < tailFirst ? cumulativeBeforeTail : cumulative[(int) index & mask];
+    }
+
+    private void dropOldest() {
+        cumulativeBeforeTail = cumulative[(int) tailFirst & mask];
+        clearSlot(tailFirst);
+        tailFirst++;
+    }
+
+    @SuppressWarnings("NullAway") // Slots outside tailFirst..lastIndex are never read.
+    private void clearSlot(long index) {
+        ring[(int) index & mask] = null;
+    }
+
+    private void pushTerm(long start, long term) {
+        if (termCount > 0 && (start < termStarts[termCount - 1] || term < termValues[termCount - 1])) {
+            throw new InvariantViolation("term " + term + " from index " + start + " after term "
+                    + termValues[termCount - 1] + " from " + termStarts[termCount - 1]);
+        }
+        if (termCount > 0 && term == termValues[termCount - 1]) {
+            return;
+        }
+        if (termCount == termStarts.length) {
+            termStarts = Arrays.copyOf(termStarts, termCount * 2);
+            termValues = Arrays.copyOf(termValues, termCount * 2);
+        }
+        termStarts[termCount] = start;
+        termValues[termCount++] = term;
+    }
+
+    private void grow() {
+        LogEntry[] biggerRing = new LogEntry[ring.length * 2];
+        long[] biggerCumulative = new long[ring.length * 2];
+        int biggerMask = biggerRing.length - 1;
+        for (long i = tailFirst; i <= lastIndex; i++) {
+            biggerRing[(int) i & biggerMask] = ring[(int) i & mask];
+            biggerCumulative[(int) i & biggerMask] = cumulative[(int) i & mask];
+        }
+        ring = biggerRing;
+        cumulative = biggerCumulative;
+        mask = biggerMask;
+    }
+}

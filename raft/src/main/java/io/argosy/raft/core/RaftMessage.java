@@ -1,0 +1,153 @@
+package io.argosy.raft.core;
+
+import io.argosy.raft.LogEntry;
+import java.util.List;
+
+/** A Raft protocol message between replicas. Every message carries the sender's term, which the receiver checks. */
+public sealed interface RaftMessage {
+
+    long term();
+
+    /**
+     * A RequestVote or PreVote request.
+     *
+     * @param term the candidate's term; for a pre-vote, the term in which it would campaign
+     * @param transfer whether this is a leadership transfer, in which case voters ignore leader stickiness (R13)
+     * @param leaderLost whether the candidate knows that the leader's process has died
+     * @param hollow whether this is a pre-vote of a backfilling replica, in which case an eligible voter with a
+     *     complete log should campaign instead (D2)
+     * @param givesUp whether every voter has responded in this term that it has no entry that the candidate lacks.
+     *     Voters whose logs were longer must then abandon their lost entries
+     */
+    record VoteRequest(
+            long term,
+            long lastIndex,
+            long lastTerm,
+            boolean preVote,
+            boolean transfer,
+            boolean leaderLost,
+            boolean hollow,
+            boolean givesUp)
+            implements RaftMessage {
+
+        /** Creates a request that does not ask voters to abandon lost entries. */
+        public VoteRequest(
+                long term,
+                long lastIndex,
+                long lastTerm,
+                boolean preVote,
+                boolean transfer,
+                boolean leaderLost,
+                boolean hollow) {
+            this(term, lastIndex, lastTerm, preVote, transfer, leaderLost, hollow, false);
+        }
+
+        LogEnd end() {
+            return new LogEnd(lastTerm, lastIndex);
+        }
+    }
+
+    record VoteResponse(long term, boolean granted, boolean preVote, VoteRejection refusal) implements RaftMessage {}
+
+    /** The reason why a vote was not granted. These values are shown to operators. */
+    enum VoteRejection {
+        NONE,
+        LEADER_ALIVE,
+        LOG_BEHIND,
+        STALE_TERM,
+        ALREADY_VOTED,
+        UNKNOWN_MEMBER,
+        CANDIDATE_HOLLOW,
+        /**
+         * The voter's log was longer, but it has lost the first entry that the candidate lacks, and nothing proves that
+         * the entry was ever durable.
+         */
+        LOST_MORE
+    }
+
+    /**
+     * An AppendEntries request.
+     *
+     * @param session identifies the append stream ({@link RaftCore#peerReset}), and is echoed in the response (R27)
+     * @param acknowledged whether the receiver has previously acknowledged the entry at {@code prevIndex} to this
+     *     leader
+     */
+    record AppendRequest(
+            long term,
+            long prevIndex,
+            long prevTerm,
+            long commitIndex,
+            long session,
+            List<LogEntry> entries,
+            boolean acknowledged)
+            implements RaftMessage {}
+
+    /**
+     * The response to an AppendEntries request.
+     *
+     * @param index if accepted, the highest index that matches and is durable on the follower; if rejected, the
+     *     request's prevIndex
+     * @param hintTerm if rejected, the follower's term at {@code hintIndex}
+     * @param hintIndex if rejected, the highest index below the rejected one at which the logs may still match
+     * @param diskSlow whether the follower's disk is slow or full, so that it should not become the leader
+     */
+    record AppendResponse(
+            long term,
+            long session,
+            boolean rejected,
+            long index,
+            long hintTerm,
+            long hintIndex,
+            long appliedIndex,
+            boolean diskSlow)
+            implements RaftMessage {}
+
+    /**
+     * The leader's heartbeat.
+     *
+     * @param commitIndex the leader's commit index; the receiver commits only entries that appends have verified (R18)
+     * @param readRound the latest ReadIndex round; a response confirms all rounds up to it (R44)
+     * @param windowEnd the last index of the newest window that the leader has fully applied ({@link AppliedEntryHasher}), or 0
+     * @param windowHash the hash of that window, which must equal the receiver's hash
+     */
+    record Heartbeat(long term, long commitIndex, long readRound, long session, long windowEnd, long windowHash)
+            implements RaftMessage {
+
+        /** Creates a heartbeat without a window hash. */
+        public Heartbeat(long term, long commitIndex, long readRound, long session) {
+            this(term, commitIndex, readRound, session, 0, 0);
+        }
+    }
+
+    /**
+     * The response to a heartbeat.
+     *
+     * @param completeFrom the index from which the sender's log has no trimmed or corrupt entries (D2)
+     */
+    record HeartbeatResponse(
+            long term,
+            long readRound,
+            long session,
+            long durableIndex,
+            long appliedIndex,
+            boolean diskSlow,
+            long completeFrom)
+            implements RaftMessage {}
+
+    /** Tells the target of a leadership transfer to campaign immediately (Raft dissertation, 3.10). */
+    record TimeoutNow(long term) implements RaftMessage {}
+
+    /**
+     * Tells a follower that the next entries it needs were trimmed. The follower must fetch a snapshot from the sender,
+     * unless it has the entry at {@code prevIndex}.
+     *
+     * @param prevIndex the index just before the sender's first index
+     * @param prevTerm the term of that entry
+     */
+    record SnapshotOffer(long term, long prevIndex, long prevTerm) implements RaftMessage {}
+
+    /**
+     * A best-effort notice that the leader has stepped down, so that followers need not wait for an election timeout.
+     */
+    record LeaderResigned(long term) implements RaftMessage {}
+}

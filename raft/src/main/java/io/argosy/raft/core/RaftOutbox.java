@@ -1,0 +1,74 @@
+package io.argosy.raft.core;
+
+import io.argosy.raft.ReplicaId;
+import io.argosy.raft.core.RaftMessage.AppendResponse;
+import io.argosy.raft.core.RaftOutput.OutboundMessage;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The outgoing messages of one event loop iteration, in two lists: those that can be sent immediately, and those that
+ * must wait for a disk write (D29).
+ */
+final class RaftOutbox {
+
+    private ArrayList<OutboundMessage> now = new ArrayList<>();
+    private ArrayList<OutboundMessage> afterDurable = new ArrayList<>();
+
+    void now(ReplicaId to, RaftMessage message) {
+        now.add(new OutboundMessage(to, message));
+    }
+
+    /** Queues a message that is sent once all changes up to and including this iteration are durable. */
+    void afterDurable(ReplicaId to, RaftMessage message) {
+        if (message instanceof AppendResponse later && !afterDurable.isEmpty()) {
+            OutboundMessage last = afterDurable.get(afterDurable.size() - 1);
+            if (last.to().equals(to) && last.message() instanceof AppendResponse earlier && covers(later, earlier)) {
+                afterDurable.remove(afterDurable.size() - 1);
+            }
+        }
+        afterDurable.add(new OutboundMessage(to, message));
+    }
+
+    /**
+     * Returns whether the later response makes the earlier one redundant. A match implies a match of all lower indexes.
+     */
+    private static boolean covers(AppendResponse later, AppendResponse earlier) {
+        return !later.rejected()
+                && !earlier.rejected()
+                && later.term() == earlier.term()
+                && later.session() == earlier.session()
+                && later.index() >= earlier.index();
+    }
+
+    /** Drops the messages that wait for a disk write. Called on a term change, which makes them obsolete. */
+    void dropAfterDurable() {
+        afterDurable.clear();
+    }
+
+    boolean hasNow() {
+        return !now.isEmpty();
+    }
+
+    boolean hasAfterDurable() {
+        return !afterDurable.isEmpty();
+    }
+
+    List<OutboundMessage> takeNow() {
+        if (now.isEmpty()) {
+            return List.of();
+        }
+        List<OutboundMessage> taken = now;
+        now = new ArrayList<>(taken.size());
+        return taken;
+    }
+
+    List<OutboundMessage> takeAfterDurable() {
+        if (afterDurable.isEmpty()) {
+            return List.of();
+        }
+        List<OutboundMessage> taken = afterDurable;
+        afterDurable = new ArrayList<>(2);
+        return taken;
+    }
+}

@@ -1,0 +1,68 @@
+package io.argosy.raft.core;
+
+import io.argosy.raft.LogEntry;
+import io.argosy.raft.ReplicaId;
+import io.argosy.raft.RoleChange;
+import io.argosy.raft.core.RestoredRaftState.IndexedMembership;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/**
+ * The output of one event loop iteration, like etcd's Ready. The driver must, in this order, pass {@code persist} to
+ * the log writer, send {@code sendNow}, apply entries up to {@code commitIndex}, complete reads, and announce the role.
+ *
+ * <p>Safety depends on this order: a vote or an entry must be durable before any message reports it (Raft paper, figure
+ * 2).
+ *
+ * @param sendNow the messages that may be sent before anything is durable
+ * @param commitIndex the index up to which entries must be applied; never decreases
+ * @param readsReady the reads whose read index is confirmed
+ * @param readsFailed the contexts of reads that failed because this replica is not the leader
+ * @param membership the new membership in effect, after an append, a bootstrap or a truncation
+ * @param logReads the entries that followers need and that are no longer in memory
+ * @param fetchSnapshot the leader from which to fetch a snapshot, unless a fetch is in progress; the driver then calls
+ *     {@link RaftCore#beginInstall}
+ */
+public record RaftOutput(
+        Optional<PersistRequest> persist,
+        List<OutboundMessage> sendNow,
+        long commitIndex,
+        List<ReadReady> readsReady,
+        List<Long> readsFailed,
+        Optional<RoleChange> roleChange,
+        Optional<IndexedMembership> membership,
+        List<LogRead> logReads,
+        Optional<ReplicaId> fetchSnapshot) {
+
+    /**
+     * One request to the log writer, which processes requests in FIFO order. It writes the hard state, then truncates,
+     * then appends (R5). Once everything is durable, the driver calls {@link RaftCore#persisted} with {@code sequence}
+     * and then sends {@code sendAfterDurable}.
+     *
+     * @param sequence increases by one with each request
+     * @param term the core's term when the request was issued (R39)
+     * @param truncateFrom the first index to remove before appending
+     * @param prevTerm the term of the entry before {@code truncateFrom}
+     */
+    public record PersistRequest(
+            long sequence,
+            long term,
+            Optional<HardState> hardState,
+            OptionalLong truncateFrom,
+            long prevTerm,
+            List<LogEntry> entries,
+            List<OutboundMessage> sendAfterDurable) {}
+
+    public record OutboundMessage(ReplicaId to, RaftMessage message) {}
+
+    /**
+     * A read whose leadership check has succeeded.
+     *
+     * @param index the read may be served once this index is applied
+     */
+    public record ReadReady(long context, long index) {}
+
+    /** A request to read entries from the disk for a follower, and pass them to {@link RaftCore#logRead}. */
+    public record LogRead(ReplicaId peer, long session, long fromIndex, int bytesMax) {}
+}

@@ -1,0 +1,86 @@
+package io.argosy.raft.core;
+
+import io.argosy.raft.ChangeRejection;
+import io.argosy.raft.ChangeRejection.Reason;
+import io.argosy.raft.core.PeerProgress.ReplicationState;
+import java.util.Comparator;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Selects and validates the target of a leadership transfer. The target must be able to serve immediately, so its log,
+ * disk and state machine must all keep up (R13).
+ */
+final class TransferTargetSelector {
+
+    /**
+     * Maximum number of committed entries that the target has not applied. It cannot serve until it has applied them.
+     */
+    private static final long APPLY_LAG_MAX = 10_000;
+
+    private final RaftCoreConfig config;
+    private final RaftLogView log;
+    private final LogReplicator replicator;
+    private final DiskHealth disk;
+
+    TransferTargetSelector(RaftCoreConfig config, RaftLogView log, LogReplicator replicator, DiskHealth disk) {
+        this.config = config;
+        this.log = log;
+        this.replicator = replicator;
+        this.disk = disk;
+    }
+
+    /** Returns the best eligible target, preferring a healthy disk, then the highest priority, then the longest log. */
+    Optional<PeerProgress> best(long commitIndex, long nowNanos) {
+        return Stream.of(replicator.peers())
+                .filter(peer -> checkEligible(peer, commitIndex, nowNanos).isEmpty())
+                .max(Comparator.comparing((PeerProgress peer) -> !peer.diskSlow)
+                        .thenComparingInt(peer -> peer.priority)
+                        .thenComparingLong(peer -> peer.matchIndex)
+                        .thenComparing(peer -> peer.id, Comparator.reverseOrder()));
+    }
+
+    Optional<ChangeRejection> checkEligible(PeerProgress peer, long commitIndex, long nowNanos) {
+        String name = "replica " + peer.id;
+        if (!peer.voter) {
+            return forbid(
+                    Reason.NOT_A_VOTER, name + " is a learner, and a learner cannot be the leader: promote it first");
+        }
+        if (!peer.streamOpen || nowNanos - peer.lastSeenNanos >= config.electionMinNanos()) {
+            return forbid(
+                    Reason.UNREACHABLE, name + " does not respond to the leader: start it, or choose another replica");
+        }
+        // If the local disk is full, a target whose disk may also be full is no worse.
+        if (peer.diskSlow && !disk.isFull()) {
+            return forbid(
+                    Reason.DISK_SLOW,
+                    name + " reports a slow or full disk or a wrong clock, or is drained: choose another replica");
+        }
+        if (replicator.isBackfilling(peer) && !peer.hasReportedRange()) {
+            return forbid(
+                    Reason.NOT_HEARD_YET,
+                    name + " has not reported the range of its log to this leader yet: try again");
+        }
+        if (replicator.isBackfilling(peer)) {
+            return forbid(Reason.HOLLOW, name + " is still backfilling older messages: wait until it has finished");
+        }
+        long lag = log.lastIndex() - peer.matchIndex;
+        if (peer.state != ReplicationState.REPLICATE || lag > CatchUpTracker.ENTRIES_MAX) {
+            return forbid(
+                    Reason.NOT_CAUGHT_UP,
+                    name + " is " + lag + " entries behind: wait until it has caught up, or choose another replica");
+        }
+        long applyLag = commitIndex - peer.appliedIndex;
+        if (applyLag > APPLY_LAG_MAX) {
+            return forbid(
+                    Reason.NOT_CAUGHT_UP,
+                    name + " has not applied " + applyLag
+                            + " entries: wait until it has applied them, or choose another replica");
+        }
+        return Optional.empty();
+    }
+
+    private static Optional<ChangeRejection> forbid(Reason reason, String text) {
+        return Optional.of(new ChangeRejection(reason, text));
+    }
+}

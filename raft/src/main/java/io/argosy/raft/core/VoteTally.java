@@ -1,0 +1,57 @@
+package io.argosy.raft.core;
+
+import io.argosy.raft.ReplicaId;
+import java.util.HashSet;
+import java.util.Set;
+
+/**
+ * Counts the votes of one election round. Only an explicit grant counts, and this replica's own vote counts once it is
+ * durable (R1, R7). Also tracks the voters that responded with LOST_MORE: their logs were longer than the candidate's,
+ * but they have lost the additional entries.
+ */
+final class VoteTally {
+
+    private final Set<ReplicaId> voters;
+    private final Set<ReplicaId> granted = new HashSet<>();
+    private final Set<ReplicaId> lostMore = new HashSet<>();
+    private final Set<ReplicaId> answered = new HashSet<>();
+
+    VoteTally(Set<ReplicaId> voters) {
+        this.voters = voters;
+    }
+
+    void grant(ReplicaId voter) {
+        if (voters.contains(voter)) {
+            granted.add(voter);
+        }
+    }
+
+    void lostMore(ReplicaId voter) {
+        if (voters.contains(voter)) {
+            lostMore.add(voter);
+        }
+    }
+
+    boolean hasLostMore(ReplicaId voter) {
+        return lostMore.contains(voter) && !granted.contains(voter);
+    }
+
+    void answered(ReplicaId voter) {
+        answered.add(voter);
+    }
+
+    /** Returns whether the voter has not responded yet. */
+    boolean waitsFor(ReplicaId voter) {
+        return voters.contains(voter) && !answered.contains(voter);
+    }
+
+    /** Returns whether all voters have responded and none has an entry that the candidate lacks. */
+    boolean nobodyHasMore() {
+        return !voters.isEmpty()
+                && voters.stream().allMatch(voter -> granted.contains(voter) || lostMore.contains(voter));
+    }
+
+    boolean won() {
+        return granted.size() >= voters.size() / 2 + 1;
+    }
+}

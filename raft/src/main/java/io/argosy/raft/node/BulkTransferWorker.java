@@ -1,0 +1,221 @@
+package io.argosy.raft.node;
+
+import io.argosy.raft.RaftConfig;
+import io.argosy.raft.RaftStatus.CatchUpProgress;
+import io.argosy.raft.ReplicaId;
+import io.argosy.raft.ScrubStatus;
+import io.argosy.raft.StateMachine;
+import io.argosy.raft.storage.DiskFullException;
+import io.argosy.raft.storage.ReplicaStore;
+import io.argosy.raft.storage.SnapshotManifest;
+import io.argosy.raft.transport.BulkTransfer;
+import io.argosy.raft.transport.PeerTransport;
+import java.io.IOException;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The worker for bulk transfers: it serves snapshots and log entries to peers, fetches missing data, and runs the
+ * scrubber. It has its own thread because it blocks on the disk, and Raft decisions never wait for it.
+ */
+final class BulkTransferWorker implements SteppedWorker {
+
+    private static final Logger log = LoggerFactory.getLogger(BulkTransferWorker.class);
+
+    /** The queue length above which further peer requests are rejected. */
+    private static final int TASKS_MAX = 1024;
+
+    private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private final PeerTransport transport;
+    private final LongSupplier nanoClock;
+    private final WakeupSignal wake;
+    private final PeerLogServer logSource;
+    private final PeerSnapshotServer source;
+    private final SnapshotFetcher fetch;
+    private final MissingLogFetcher logFetch;
+    private final DiskScrubber scrub;
+    private final Queue<Task> tasks = new LinkedBlockingQueue<>();
+    private volatile boolean stopped;
+
+    @FunctionalInterface
+    interface Task {
+        void run() throws IOException;
+    }
+
+    BulkTransferWorker(
+            ReplicaStore store,
+            StateMachine stateMachine,
+            PeerTransport transport,
+            LongSupplier nanoClock,
+            PeerLogServer logSource,
+            long bytesPerSecond,
+            RaftConfig.ScrubConfig scrubbing,
+            Consumer<SnapshotManifest> snapshotComplete,
+            MissingLogFetcher.ReplicaCallbacks surroundings,
+            Runnable damageFound,
+            WakeupSignal wake) {
+        this.transport = transport;
+        this.nanoClock = nanoClock;
+        this.wake = wake;
+        this.logSource = logSource;
+        this.source = new PeerSnapshotServer(stateMachine, store);
+        TransportFetchClient calls = new TransportFetchClient();
+        ByteRateLimiter pace = new ByteRateLimiter(bytesPerSecond);
+        this.fetch = new SnapshotFetcher(store, calls, pace, snapshotComplete);
+        this.logFetch = new MissingLogFetcher(store, calls, pace, surroundings);
+        this.scrub = new DiskScrubber(
+                store, stateMachine, scrubbing, damageFound, surroundings::change, nanoClock.getAsLong());
+    }
+
+    // ---------------------------------------------------------------------------------------------- for any thread
+
+    /** Queues a peer's request for snapshot or log data. */
+    CompletableFuture<BulkTransfer.Response> serve(ReplicaId from, BulkTransfer.Request request) {
+        if (stopped || tasks.size() > TASKS_MAX) {
+            return CompletableFuture.completedFuture(
+                    new BulkTransfer.Rejected(BulkTransfer.Reason.LATER, "too many requests are queued"));
+        }
+        CompletableFuture<BulkTransfer.Response> answer = new CompletableFuture<>();
+        post(() -> answer.complete(answer(from, request)));
+        return answer;
+    }
+
+    /** Starts fetching the snapshot that the leader offers. */
+    void fetchSnapshot(ReplicaId leader) {
+        post(() -> fetch.begin(leader, nanoClock.getAsLong()));
+    }
+
+    /** Publishes the fetched snapshot, after the core has decided to install it. */
+    void publish(boolean keepsLog, Runnable published) {
+        post(() -> {
+            fetch.publish(keepsLog);
+            published.run();
+        });
+    }
+
+    void discardSnapshot() {
+        post(fetch::discard);
+    }
+
+    void snapshotInstalled() {
+        post(() -> {
+            fetch.installed();
+            logFetch.restart();
+            scrub.restart(nanoClock.getAsLong());
+        });
+    }
+
+    /** Schedules a check for missing or corrupt log entries. */
+    void checkLog() {
+        post(() -> logFetch.check(nanoClock.getAsLong()));
+    }
+
+    /** Starts a scrub now at the given rate, or at the configured rate if it is 0. */
+    void scrub(long bytesPerSecond) {
+        post(() -> scrub.begin(bytesPerSecond, nanoClock.getAsLong()));
+    }
+
+    ScrubStatus scrubStatus() {
+        return scrub.status();
+    }
+
+    /** Returns the highest index that may be trimmed while a peer is reading a snapshot. */
+    long pinnedIndex() {
+        return source.pinnedIndex();
+    }
+
+    Optional<CatchUpProgress> progress() {
+        return fetch.progress().or(logFetch::progress);
+    }
+
+    void post(Task task) {
+        tasks.add(task);
+        wake.raise();
+    }
+
+    /** Stops the worker after the current task. */
+    void stop() {
+        stopped = true;
+        wake.raise();
+    }
+
+    // ------------------------------------------------------------------------------------------------ bulk thread
+
+    @Override
+    public boolean hasWork() {
+        return stopped || !tasks.isEmpty();
+    }
+
+    @Override
+    public long step() {
+        try {
+            if (stopped) {
+                source.drop();
+                scrub.stop();
+                return ENDED;
+            }
+            for (Task task = tasks.poll(); task != null && !stopped; task = tasks.poll()) {
+                task.run();
+            }
+            long now = nanoClock.getAsLong();
+            long nextNanos = Math.min(Math.min(fetch.step(now), logFetch.step(now)), source.step(now));
+            return Math.min(Math.min(IDLE_NANOS, nextNanos), scrub.step(now));
+        } catch (DiskFullException e) {
+            // Discard the partial download to free its space, and fetch it again later (R35).
+            log.warn("disk full, fetching from peers is paused reason={}", e.getMessage());
+            abortFetches();
+            return RETRY_NANOS;
+        } catch (IOException e) {
+            throw new DiskFailure("writing a snapshot failed", e);
+        }
+    }
+
+    private void abortFetches() {
+        try {
+            fetch.abort();
+            logFetch.abort();
+        } catch (IOException e) {
+            throw new DiskFailure("aborting a snapshot or a repair failed", e);
+        }
+    }
+
+    private BulkTransfer.Response answer(ReplicaId from, BulkTransfer.Request request) {
+        long now = nanoClock.getAsLong();
+        if (request instanceof BulkTransfer.OpenSnapshot) {
+            return source.open(now);
+        }
+        if (request instanceof BulkTransfer.ReadSnapshot read) {
+            return source.read(read, now);
+        }
+        if (request instanceof BulkTransfer.ReadLog read) {
+            return logSource.read(read);
+        }
+        throw new AssertionError(from + " asked " + request);
+    }
+
+    private final class TransportFetchClient implements BulkFetchClient {
+        @Override
+        public void send(ReplicaId peer, BulkTransfer.Request request, CompletionHandler receiver) {
+            var unused = transport.bulk(peer, request).whenComplete((answer, failure) -> {
+                if (failure != null) {
+                    log.debug("bulk call failed peer={} request={} reason={}", peer, request, failure.toString());
+                }
+                post(() -> receiver.receive(Optional.ofNullable(answer)));
+            });
+        }
+
+        @Override
+        public long nowNanos() {
+            return nanoClock.getAsLong();
+        }
+    }
+}

@@ -1,0 +1,111 @@
+package io.argosy.raft.node;
+
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs a worker on a dedicated thread, but while that thread sleeps, a thread that submits work runs the step itself.
+ * This avoids a thread hand-off, which costs more than the step. Bursts are left to the dedicated thread, which batches
+ * them.
+ *
+ * <p>Only one step runs at a time, and it sees the results of all earlier steps. No thread waits for another's step:
+ * the running thread checks for new work after finishing, so none is missed. Because a step may run on any submitting
+ * thread, callers must not hold a lock that a step may need.
+ */
+final class CallerRunsWorker implements SteppedWorker, SteppedWorker.WakeupSignal {
+
+    /** Work that arrives this soon after a step is left to the dedicated thread, so that more can accumulate. */
+    private static final long BURST_NANOS = 50_000;
+
+    private final WorkerThreadSignal signal;
+    private final LongSupplier nanoClock;
+    private final long tickNanos;
+    private final AtomicBoolean taken = new AtomicBoolean(true);
+    private volatile @Nullable SteppedWorker lane;
+    private volatile @Nullable Throwable failure;
+    /** Whether the last step left work that the worker's {@link #hasWork} may not report. */
+    private volatile boolean unfinished;
+    /** The time at which the last step ended. Accessed only by the thread that runs a step. */
+    private long lastTurnNanos;
+    /** The time at which the dedicated thread wakes up without a signal. */
+    private volatile long alarmNanos;
+
+    /**
+     * Creates a runner without a worker.
+     *
+     * @param signal wakes the dedicated thread
+     * @param tickNanos how late the dedicated thread may wake up
+     */
+    CallerRunsWorker(WorkerThreadSignal signal, LongSupplier nanoClock, long tickNanos) {
+        this.signal = signal;
+        this.nanoClock = nanoClock;
+        this.tickNanos = tickNanos;
+        this.lastTurnNanos = nanoClock.getAsLong() - BURST_NANOS;
+    }
+
+    /** Sets the worker. Must be called before the dedicated thread starts; until then, work only accumulates. */
+    void share(SteppedWorker shared) {
+        lane = shared;
+        taken.set(false);
+    }
+
+    @Override
+    public void raise() {
+        SteppedWorker shared = lane;
+        if (shared == null || !signal.isAwaited() || !taken.compareAndSet(false, true)) {
+            return;
+        }
+        if (nanoClock.getAsLong() - lastTurnNanos < BURST_NANOS) {
+            taken.set(false);
+            signal.raise();
+            return;
+        }
+        long waitNanos;
+        try {
+            waitNanos = turn(shared);
+        } catch (RuntimeException | Error e) {
+            // Leave 'taken' set, so that no thread runs the failed worker again. The dedicated thread rethrows the
+            // failure.
+            failure = e;
+            signal.raise();
+            return;
+        }
+        boolean sleepsOn = waitNanos > 0 && lastTurnNanos + waitNanos + tickNanos - alarmNanos >= 0;
+        taken.set(false);
+        if (!sleepsOn || hasWork()) {
+            signal.raise();
+        }
+    }
+
+    /** Runs a step on the dedicated thread. */
+    @Override
+    public long step() {
+        SteppedWorker shared = lane;
+        Throwable broken = failure;
+        if (broken instanceof Error e) {
+            throw e;
+        } else if (broken instanceof RuntimeException e) {
+            throw e;
+        } else if (shared == null || !taken.compareAndSet(false, true)) {
+            return tickNanos;
+        }
+        long waitNanos = turn(shared);
+        alarmNanos = lastTurnNanos + waitNanos;
+        taken.set(false);
+        return waitNanos;
+    }
+
+    private long turn(SteppedWorker shared) {
+        long waitNanos = shared.step();
+        unfinished = waitNanos == 0;
+        lastTurnNanos = nanoClock.getAsLong();
+        return waitNanos > 0 ? Math.max(waitNanos, shared.idleNanos()) : waitNanos;
+    }
+
+    @Override
+    public boolean hasWork() {
+        SteppedWorker shared = lane;
+        return failure != null || (!taken.get() && shared != null && (unfinished || shared.hasWork()));
+    }
+}

@@ -1,0 +1,133 @@
+package io.argosy.raft.node;
+
+import io.argosy.raft.LogEntry;
+import io.argosy.raft.RaftNode.CorruptEntryException;
+import io.argosy.raft.RaftNode.LogReader;
+import io.argosy.raft.RaftNode.NotCommittedException;
+import io.argosy.raft.storage.RaftLog;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.Semaphore;
+import java.util.function.LongSupplier;
+
+/** Reads committed entries from the tail cache, or from the disk on the reader pool (D14). */
+final class CommittedLogReader implements LogReader {
+
+    private static final int WAITING_READS_MAX = 1024;
+
+    private final LogTailCache tail;
+    private final RaftLog raftLog;
+    private final Executor readers;
+    /** The highest readable index. Later entries may still be replaced. */
+    private final LongSupplier committedIndex;
+
+    private final Runnable damageFound;
+    private final Semaphore waiting = new Semaphore(WAITING_READS_MAX);
+
+    CommittedLogReader(
+            LogTailCache tail, RaftLog raftLog, Executor readers, LongSupplier committedIndex, Runnable damageFound) {
+        this.tail = tail;
+        this.raftLog = raftLog;
+        this.readers = readers;
+        this.committedIndex = committedIndex;
+        this.damageFound = damageFound;
+    }
+
+    @Override
+    public long firstIndex() {
+        return raftLog.firstIndex();
+    }
+
+    @Override
+    public long indexAfterBytes(long bytes) {
+        return raftLog.indexAfterBytes(bytes);
+    }
+
+    @Override
+    public Optional<LogEntry> cached(long index) {
+        return index > committedIndex.getAsLong() ? Optional.empty() : tail.get(index);
+    }
+
+    @Override
+    public CompletableFuture<List<LogEntry>> read(long fromIndex, int bytesMax) {
+        List<LogEntry> run = tail.run(fromIndex, committedIndex.getAsLong(), bytesMax, Integer.MAX_VALUE);
+        if (!run.isEmpty()) {
+            return CompletableFuture.completedFuture(run);
+        }
+        if (!waiting.tryAcquire()) {
+            return CompletableFuture.failedFuture(
+                    new RejectedExecutionException(WAITING_READS_MAX + " log reads are already queued"));
+        }
+        CompletableFuture<List<LogEntry>> answer = new CompletableFuture<>();
+        try {
+            readers.execute(() -> {
+                waiting.release();
+                try {
+                    answer.complete(readBlocking(fromIndex, bytesMax));
+                } catch (RuntimeException e) {
+                    answer.completeExceptionally(e);
+                }
+            });
+        } catch (RejectedExecutionException e) {
+            waiting.release();
+            answer.completeExceptionally(e);
+        }
+        return answer;
+    }
+
+    @Override
+    public List<LogEntry> readBlocking(long fromIndex, int bytesMax) {
+        long committed = committedFor(fromIndex);
+        List<LogEntry> run = tail.run(fromIndex, committed, bytesMax, Integer.MAX_VALUE);
+        return run.isEmpty() ? readFromDisk(fromIndex, committed, bytesMax) : run;
+    }
+
+    @Override
+    public List<LogEntry> readBlocking(long[] indexes, int from, int to, ByteBuffer room) {
+        long committed = committedFor(indexes[from]);
+        int committedTo = from + 1;
+        while (committedTo < to && indexes[committedTo] <= committed) {
+            committedTo++;
+        }
+        try {
+            return raftLog.read(indexes, from, committedTo, room);
+        } catch (CorruptEntryException e) {
+            damageFound.run();
+            throw e;
+        } catch (IOException e) {
+            throw new UncheckedIOException("reading entry " + indexes[from] + " failed", e);
+        }
+    }
+
+    /** Returns the commit index, and throws if the wanted index is beyond it. */
+    private long committedFor(long wanted) {
+        long committed = committedIndex.getAsLong();
+        if (wanted > committed) {
+            throw new NotCommittedException("entry " + wanted + " is after the last committed entry, " + committed);
+        }
+        return committed;
+    }
+
+    /**
+     * Reads entries from the disk on the calling thread.
+     *
+     * @param toIndex the last index to return; later entries on disk may be about to be truncated
+     */
+    List<LogEntry> readFromDisk(long fromIndex, long toIndex, int bytesMax) {
+        try {
+            List<LogEntry> read = raftLog.read(fromIndex, bytesMax);
+            return read.subList(0, (int) Math.min(read.size(), toIndex - fromIndex + 1));
+        } catch (CorruptEntryException e) {
+            damageFound.run();
+            throw e;
+        } catch (IOException e) {
+            throw new UncheckedIOException("reading entry " + fromIndex + " failed", e);
+        }
+    }
+}

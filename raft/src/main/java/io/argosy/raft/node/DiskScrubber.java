@@ -1,0 +1,265 @@
+package io.argosy.raft.node;
+
+import io.argosy.raft.RaftConfig;
+import io.argosy.raft.RaftStatus.CorruptRange;
+import io.argosy.raft.ScrubStatus;
+import io.argosy.raft.StateMachine;
+import io.argosy.raft.storage.LogVerifier;
+import io.argosy.raft.storage.ReplicaStore;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.BiConsumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Periodically rereads all stored data at a low rate, so that corruption is found and repaired while other replicas
+ * still have intact copies (docs/internals/raft-rules.md, section 9). Runs on the bulk transfer thread, one chunk per
+ * step. Rewrites go through the log writer.
+ *
+ * <p>Reads use the page cache, so cached data is verified in memory rather than on disk.
+ */
+final class DiskScrubber {
+
+    private static final Logger log = LoggerFactory.getLogger(DiskScrubber.class);
+
+    private static final int STRETCH_BYTES = 1 << 20;
+    /** The minimum read rate. A small log is finished early, and the scrubber then idles until the next pass. */
+    private static final long BYTES_PER_SECOND_MIN = 256 << 10;
+
+    private static final int SHOWN_MAX = 100;
+
+    private final ReplicaStore store;
+    private final StateMachine stateMachine;
+    private final RaftConfig.ScrubConfig config;
+    private final Runnable damageFound;
+    private final BiConsumer<RaftLogWriter.DiskAction, Runnable> change;
+
+    private Phase phase = Phase.RESTING;
+    private long beginsNanos;
+    private long begunNanos;
+    private ByteRateLimiter pace = new ByteRateLimiter(1);
+    private Optional<LogVerifier> check = Optional.empty();
+    private String stateFile = "";
+
+    private long finished;
+    private long doneBytes;
+    private long totalBytes;
+    private long damaged;
+    private long repaired;
+    /** The corrupt ranges that are already counted and not repaired yet. */
+    private List<CorruptRange> counted = List.of();
+    /** The segments with a corrupt redundant header or trailer that are already counted and not repaired yet. */
+    private List<String> degraded = List.of();
+    /** The corrupt state files, as a map from file name to problem. */
+    private final Map<String, String> stateDamage = new TreeMap<>();
+
+    private volatile ScrubStatus status = ScrubStatus.NONE;
+
+    private enum Phase {
+        RESTING,
+        LOG,
+        /** The log writer is verifying the metadata files. */
+        SMALL_FILES,
+        STATE
+    }
+
+    /**
+     * Creates an idle scrubber.
+     *
+     * @param change runs its first argument on the log writer thread, and then its second on the bulk transfer thread
+     */
+    DiskScrubber(
+            ReplicaStore store,
+            StateMachine stateMachine,
+            RaftConfig.ScrubConfig config,
+            Runnable damageFound,
+            BiConsumer<RaftLogWriter.DiskAction, Runnable> change,
+            long nowNanos) {
+        this.store = store;
+        this.stateMachine = stateMachine;
+        this.config = config;
+        this.damageFound = damageFound;
+        this.change = change;
+        this.beginsNanos = nowNanos;
+    }
+
+    /** Returns the latest status. May be called from any thread. */
+    ScrubStatus status() {
+        return status;
+    }
+
+    /** Restarts the scrub on an operator's request, at the given rate or at the configured rate if it is 0. */
+    void begin(long bytesPerSecond, long nowNanos) throws IOException {
+        if (phase == Phase.SMALL_FILES) {
+            return; // The current pass is almost done.
+        }
+        end(nowNanos);
+        start(bytesPerSecond > 0 ? bytesPerSecond : config.bytesPerSecond(), nowNanos);
+    }
+
+    private void start(long bytesPerSecond, long nowNanos) {
+        begunNanos = nowNanos;
+        pace = new ByteRateLimiter(bytesPerSecond);
+        LogVerifier begun = store.beginCheck();
+        check = Optional.of(begun);
+        totalBytes = begun.totalBytes() + stateMachine.durableBytes();
+        doneBytes = 0;
+        stateFile = "";
+        phase = Phase.LOG;
+        publishStatus();
+    }
+
+    private long rate() {
+        long seconds = Math.max(1, config.interval().toSeconds());
+        long bytes = store.log().sizeBytes() + stateMachine.durableBytes();
+        return Math.min(config.bytesPerSecond(), Math.max(BYTES_PER_SECOND_MIN, bytes / seconds + 1));
+    }
+
+    /** Performs the pending work, and returns the nanoseconds until the next step. */
+    long step(long nowNanos) throws IOException {
+        if (phase == Phase.RESTING) {
+            if (count()) {
+                damageFound.run(); // A read may have found the corruption without reporting it.
+            }
+            if (config.interval().isZero()) {
+                return Long.MAX_VALUE;
+            }
+            if (beginsNanos - nowNanos > 0) {
+                return beginsNanos - nowNanos;
+            }
+            // The first pass runs at full rate, because the disk may have been corrupted while the process was down.
+            start(finished == 0 ? config.bytesPerSecond() : rate(), nowNanos);
+        }
+        long waitNanos = pace.waitNanos(nowNanos);
+        if (phase == Phase.SMALL_FILES || waitNanos > 0) {
+            return phase == Phase.SMALL_FILES ? Long.MAX_VALUE : waitNanos;
+        }
+        if (phase == Phase.LOG) {
+            readLog(nowNanos);
+        } else if (phase == Phase.STATE) {
+            readState(nowNanos);
+        }
+        publishStatus();
+        return phase == Phase.SMALL_FILES ? Long.MAX_VALUE : 1;
+    }
+
+    private void readLog(long nowNanos) throws IOException {
+        LogVerifier reading = check.orElseThrow();
+        pace.consume(reading.step(STRETCH_BYTES), nowNanos);
+        doneBytes = reading.doneBytes();
+        if (count()) {
+            damageFound.run();
+        }
+        if (reading.isDone()) {
+            phase = Phase.SMALL_FILES;
+            List<String> renewed = new ArrayList<>();
+            change.accept(() -> renewed.addAll(store.repairMetadata(reading.badIndexes())), () -> {
+                if (!renewed.isEmpty()) {
+                    log.warn("corrupt files were rewritten files={}", renewed);
+                    damaged += renewed.size();
+                    repaired += renewed.size();
+                }
+                phase = Phase.STATE;
+                publishStatus();
+            });
+        }
+    }
+
+    private void readState(long nowNanos) throws IOException {
+        Optional<StateMachine.CheckedFile> next = stateMachine.checkFileAfter(stateFile);
+        if (next.isEmpty()) {
+            finished++;
+            log.info(
+                    "scrub finished bytes={} seconds={} damaged={} repaired={}",
+                    totalBytes,
+                    (nowNanos - begunNanos) / 1_000_000_000,
+                    damaged,
+                    repaired);
+            end(nowNanos);
+            return;
+        }
+        StateMachine.CheckedFile file = next.get();
+        stateFile = file.name();
+        pace.consume(file.sizeBytes(), nowNanos);
+        doneBytes = Math.min(totalBytes, doneBytes + file.sizeBytes());
+        if (file.problem().isPresent()
+                && stateDamage.put(file.name(), file.problem().get()) == null) {
+            damaged++;
+            log.error(
+                    "a state file is corrupt file={} detail={}",
+                    file.name(),
+                    file.problem().get());
+        }
+    }
+
+    private void end(long nowNanos) throws IOException {
+        if (check.isPresent()) {
+            check.get().close();
+            check = Optional.empty();
+        }
+        if (phase != Phase.RESTING) {
+            phase = Phase.RESTING;
+            doneBytes = totalBytes;
+            beginsNanos = Math.max(nowNanos + 1, begunNanos + config.interval().toNanos());
+            publishStatus();
+        }
+    }
+
+    /** Releases the open files on shutdown. */
+    void stop() throws IOException {
+        if (check.isPresent()) {
+            check.get().close();
+        }
+    }
+
+    /** Ends the current pass, because a snapshot has replaced the log and the state. */
+    void restart(long nowNanos) throws IOException {
+        repaired += stateDamage.size();
+        stateDamage.clear();
+        if (phase != Phase.SMALL_FILES) {
+            end(nowNanos);
+        }
+    }
+
+    /**
+     * Counts new corruption and repairs, including corruption found by reads. Returns whether there is new corruption.
+     */
+    private boolean count() {
+        List<CorruptRange> now = store.log().damage();
+        List<String> wornNow = store.log().degradedFiles();
+        if (now.equals(counted) && wornNow.equals(degraded)) {
+            return false;
+        }
+        List<CorruptRange> before = counted;
+        List<String> wornBefore = degraded;
+        long more = now.stream().filter(d -> !overlaps(before, d)).count()
+                + wornNow.stream().filter(w -> !wornBefore.contains(w)).count();
+        damaged += more;
+        repaired += before.stream().filter(d -> !overlaps(now, d)).count()
+                + wornBefore.stream().filter(w -> !wornNow.contains(w)).count();
+        counted = now;
+        degraded = wornNow;
+        publishStatus();
+        return more > 0;
+    }
+
+    private static boolean overlaps(List<CorruptRange> list, CorruptRange one) {
+        return list.stream().anyMatch(d -> d.toIndex() >= one.fromIndex() && d.fromIndex() <= one.toIndex());
+    }
+
+    private void publishStatus() {
+        List<String> open = new ArrayList<>();
+        counted.stream()
+                .limit(SHOWN_MAX)
+                .map(d -> d.file() + ": entries " + d.fromIndex() + " to " + d.toIndex() + ", " + d.detail())
+                .forEach(open::add);
+        degraded.forEach(file -> open.add(file + ": a spare copy of its header or of an end mark"));
+        stateDamage.forEach((name, problem) -> open.add(name + ": " + problem));
+        status = new ScrubStatus(phase != Phase.RESTING, finished, doneBytes, totalBytes, damaged, repaired, open);
+    }
+}

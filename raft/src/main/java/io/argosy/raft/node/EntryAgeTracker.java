@@ -1,0 +1,30 @@
+package io.argosy.raft.node;
+
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Determines which cached entries are old enough to evict. Followers and tailing consumers need only entries younger
+ * than a second, and older entries would be copied by every young garbage collection. Owned by the event loop.
+ */
+final class EntryAgeTracker {
+
+    static final long SPAN_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+    private long markNanos;
+    private long markIndex;
+    private long oldIndex;
+
+    EntryAgeTracker(long nowNanos) {
+        this.markNanos = nowNanos;
+    }
+
+    /** Returns the last index as of one to two intervals ago, or 0 if there was none. */
+    long oldUpTo(long lastIndex, long nowNanos) {
+        if (nowNanos - markNanos >= SPAN_NANOS) {
+            oldIndex = markIndex;
+            markIndex = lastIndex;
+            markNanos = nowNanos;
+        }
+        return oldIndex;
+    }
+}

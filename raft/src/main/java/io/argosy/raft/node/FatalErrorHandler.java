@@ -1,0 +1,21 @@
+package io.argosy.raft.node;
+
+/** Handles a fatal replica error, normally by halting the process (D14). Stopping is safer than continuing. */
+@FunctionalInterface
+public interface FatalErrorHandler {
+
+    /** Exit code for a disk failure (EX_IOERR in sysexits). */
+    int DISK_FAILED = 74;
+
+    /** Exit code for corrupt state files, which the next startup rebuilds (EX_DATAERR in sysexits). */
+    int STATE_DAMAGED = 65;
+
+    /** Exit code for a violated invariant or an exception from the state machine (EX_SOFTWARE in sysexits). */
+    int BROKEN = 70;
+
+    /** Halts the process immediately, without running shutdown hooks that could write data. */
+    FatalErrorHandler HALT = (exitCode, cause) -> Runtime.getRuntime().halt(exitCode);
+
+    /** Called once, on the thread that failed, after the failure was logged. */
+    void failed(int exitCode, Throwable cause);
+}

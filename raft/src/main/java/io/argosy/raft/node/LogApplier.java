@@ -1,0 +1,323 @@
+package io.argosy.raft.node;
+
+import io.argosy.raft.LogEntry;
+import io.argosy.raft.ProposeResult;
+import io.argosy.raft.RaftNode.CorruptEntryException;
+import io.argosy.raft.StateMachine;
+import io.argosy.raft.core.AppliedEntryHasher;
+import io.argosy.raft.storage.RaftLog;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jctools.queues.SpscUnboundedArrayQueue;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The worker that applies committed, locally durable entries to the state machine in batches, and then completes the
+ * proposals and reads that waited for them.
+ */
+final class LogApplier implements SteppedWorker {
+
+    private static final Logger log = LoggerFactory.getLogger(LogApplier.class);
+
+    private static final int RUN_ENTRIES_MAX = 1024;
+    private static final int RUN_BYTES_MAX = 4 << 20;
+    private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(1);
+    /**
+     * How long entries accumulate for the next batch if no proposer is waiting. On a follower, applying small batches
+     * costs more than the disk writes.
+     */
+    private static final long GATHER_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+
+    private static final long DAMAGE_RETRY_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final long NO_ROOM_RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private final StateMachine stateMachine;
+    private final LogTailCache tail;
+    private final RaftLog raftLog;
+    private final Runnable damageFound;
+    private final WakeupSignal wake;
+
+    private AppliedEntryHasher window;
+    private final Queue<HashedWindow> windows = new SpscUnboundedArrayQueue<>(16);
+
+    // Filled by the event loop. A proposal is queued before targetIndex reaches the index that decides it.
+    private final Queue<RaftProposal> proposals = new SpscUnboundedArrayQueue<>(1024);
+    private final Queue<PendingRead> reads = new SpscUnboundedArrayQueue<>(64);
+    private volatile long targetIndex;
+    /** The highest index for which a caller is waiting. */
+    private volatile long awaitedIndex;
+    /** Whether the applier is accumulating a batch, so that only entries with a waiting caller wake it. */
+    private volatile boolean gathering;
+
+    private volatile boolean finishing;
+    private volatile boolean stopped;
+
+    /** The last applied index. It exceeds targetIndex only while a snapshot is being installed. */
+    private volatile long appliedIndex;
+
+    /** The applied index at the time when the applier last became idle. */
+    private long idleIndex;
+
+    private boolean damageLogged;
+    /** The batch that failed because the state's disk was full. It is retried before any other entries. */
+    private List<LogEntry> retryBatch = List.of();
+    /** Whether the applier is waiting for a repair or for disk space, so that new entries do not wake it. */
+    private volatile boolean waitsForDisk;
+
+    private volatile @Nullable RestoreRequest restore;
+
+    /** A request to replace the state with a snapshot. {@code restored} is called on completion. */
+    private record RestoreRequest(Path folder, long index, Runnable restored) {}
+
+    /** The hash of a window of 1,024 applied entries. */
+    record HashedWindow(long endIndex, long hash) {}
+
+    private record PendingRead(long index, CompletableFuture<Long> answer) {}
+
+    LogApplier(
+            StateMachine stateMachine,
+            long appliedIndex,
+            LogTailCache tail,
+            RaftLog raftLog,
+            Runnable damageFound,
+            WakeupSignal wake) {
+        this.wake = wake;
+        this.stateMachine = stateMachine;
+        this.appliedIndex = appliedIndex;
+        this.targetIndex = appliedIndex;
+        this.window = new AppliedEntryHasher(appliedIndex);
+        this.tail = tail;
+        this.raftLog = raftLog;
+        this.damageFound = damageFound;
+    }
+
+    // ------------------------------------------------------------------------------------------ for the loop thread
+
+    /** Registers an appended proposal, which is completed once its log index is decided. */
+    void await(RaftProposal proposal) {
+        proposals.add(proposal);
+    }
+
+    void await(long readIndex, CompletableFuture<Long> answer) {
+        reads.add(new PendingRead(readIndex, answer));
+        awaitedIndex = Math.max(awaitedIndex, readIndex);
+        wake.raise();
+    }
+
+    /** Schedules the state to be replaced with a snapshot between two batches. Applying then resumes after it. */
+    void restore(Path folder, long index, Runnable restored) {
+        restore = new RestoreRequest(folder, index, restored);
+        wake.raise();
+    }
+
+    /** Removes and returns the oldest pending window hash. */
+    Optional<HashedWindow> takeWindow() {
+        return Optional.ofNullable(windows.poll());
+    }
+
+    /**
+     * Raises the index up to which entries are applied.
+     *
+     * @param awaited whether a caller is waiting for the index, as proposers do on the leader
+     */
+    void applyUpTo(long index, boolean awaited) {
+        if (index > targetIndex) {
+            if (awaited) {
+                awaitedIndex = Math.max(awaitedIndex, index);
+            }
+            targetIndex = index;
+            if (!gathering || appliedIndex < awaitedIndex) {
+                wake.raise();
+            }
+        }
+    }
+
+    // ---------------------------------------------------------------------------------------------- for any thread
+
+    long appliedIndex() {
+        return appliedIndex;
+    }
+
+    /** Returns the highest index that is committed and locally durable, and may therefore be read. */
+    long targetIndex() {
+        return targetIndex;
+    }
+
+    /** Stops the applier once it has applied all committed entries. */
+    void finish() {
+        finishing = true;
+        wake.raise();
+    }
+
+    /** Stops the applier after the current batch. */
+    void stop() {
+        stopped = true;
+        wake.raise();
+    }
+
+    // --------------------------------------------------------------------------------------------- applier thread
+
+    @Override
+    public long step() {
+        waitsForDisk = false;
+        if (stopped) {
+            return ENDED;
+        }
+        RestoreRequest due = restore;
+        if (due != null) {
+            restore = null;
+            restore(due);
+            return 0;
+        }
+        long target = targetIndex;
+        if (appliedIndex < target) {
+            return applyRun(target);
+        }
+        if (!completeReads() && finishing) {
+            return ENDED;
+        }
+        gathering = appliedIndex > idleIndex && appliedIndex > awaitedIndex;
+        idleIndex = appliedIndex;
+        return gathering ? GATHER_NANOS : IDLE_NANOS;
+    }
+
+    @Override
+    public boolean hasWork() {
+        return finishing || stopped || restore != null || (!waitsForDisk && (mayApply() || readIsDue()));
+    }
+
+    private boolean mayApply() {
+        return appliedIndex < targetIndex && (!gathering || appliedIndex < awaitedIndex);
+    }
+
+    private void restore(RestoreRequest due) {
+        try {
+            stateMachine.restore(due.folder);
+        } catch (IOException e) {
+            throw new DiskFailure("restoring the state from " + due.folder + " failed", e);
+        }
+        // A snapshot does not show whether these proposals were committed.
+        for (RaftProposal head = proposals.peek(); head != null && head.index <= due.index; head = proposals.peek()) {
+            proposals.remove();
+            head.listener.accept(new ProposeResult.Indeterminate(head.term));
+        }
+        // Do not raise targetIndex yet: the log may still have different entries up to the snapshot index.
+        window = new AppliedEntryHasher(due.index);
+        retryBatch = List.of();
+        appliedIndex = due.index;
+        damageLogged = false;
+        log.info("state restored from a snapshot appliedIndex={}", due.index);
+        due.restored.run();
+    }
+
+    /** Applies one batch, and returns the nanoseconds until the next step. */
+    private long applyRun(long target) {
+        List<LogEntry> run = retryBatch.isEmpty() ? nextRun(target) : retryBatch;
+        if (run.isEmpty()) {
+            return retryAfter(DAMAGE_RETRY_NANOS);
+        }
+        try {
+            stateMachine.apply(run);
+            retryBatch = List.of();
+        } catch (StateMachine.NoSpaceException e) {
+            retryBatch = run;
+            waitsForDisk = true;
+            return retryAfter(NO_ROOM_RETRY_NANOS);
+        }
+        for (int i = 0; i < run.size(); i++) {
+            if (window.add(run.get(i))) {
+                windows.add(new HashedWindow(run.get(i).index(), window.hash()));
+            }
+        }
+        LogEntry last = run.get(run.size() - 1);
+        appliedIndex = last.index();
+        if (proposals.peek() != null) {
+            run.forEach(this::decide);
+        }
+        completeReads();
+        return 0;
+    }
+
+    /** Returns the retry delay, or {@code ENDED} during shutdown. */
+    private long retryAfter(long nanos) {
+        return finishing ? ENDED : nanos;
+    }
+
+    private List<LogEntry> nextRun(long target) {
+        List<LogEntry> run = tail.run(appliedIndex + 1, target, RUN_BYTES_MAX, RUN_ENTRIES_MAX);
+        return run.isEmpty() ? readRun(target) : run;
+    }
+
+    private List<LogEntry> readRun(long target) {
+        long from = appliedIndex + 1;
+        try {
+            List<LogEntry> read = raftLog.read(from, RUN_BYTES_MAX);
+            int usable = (int) Math.min(read.size(), target - from + 1);
+            return read.subList(0, usable);
+        } catch (CorruptEntryException e) {
+            // A corrupt entry is never skipped (R32, R42). The replica continues to acknowledge and vote, but applies
+            // nothing until the entry is repaired.
+            if (!damageLogged) {
+                log.error("cannot apply an entry that is corrupt on this disk index={}", from, e);
+                damageLogged = true;
+            }
+            damageFound.run();
+            waitsForDisk = true;
+            return List.of();
+        } catch (IOException e) {
+            throw new DiskFailure("reading entry " + from + " to apply it failed", e);
+        }
+    }
+
+    /**
+     * Completes the proposals that the applied entry decides. The proposal at this index succeeded if the terms match.
+     * A proposal of an older term at this or a higher index failed, because it cannot follow a committed entry of a
+     * newer term. A local truncation alone decides nothing, because another replica may still have the entry.
+     */
+    private void decide(LogEntry applied) {
+        for (RaftProposal head = proposals.peek(); head != null; head = proposals.peek()) {
+            if (head.index == applied.index() && head.term == applied.term()) {
+                proposals.remove();
+                head.listener.accept(new ProposeResult.Committed(head.index, head.term));
+            } else if (head.term < applied.term()) {
+                proposals.remove();
+                head.listener.accept(new ProposeResult.NotLeader(Optional.empty()));
+            } else {
+                return;
+            }
+        }
+    }
+
+    private boolean readIsDue() {
+        PendingRead head = reads.peek();
+        return head != null && head.index <= appliedIndex;
+    }
+
+    /** Completes the reads whose index is applied, and returns whether there were any. The queue is in index order. */
+    private boolean completeReads() {
+        boolean any = false;
+        while (readIsDue()) {
+            PendingRead due = reads.remove();
+            due.answer.complete(appliedIndex);
+            any = true;
+        }
+        return any;
+    }
+
+    /** Fails all pending proposals and reads. Called after the event loop and the applier have stopped. */
+    void abandon(RuntimeException readFailure) {
+        for (RaftProposal head = proposals.poll(); head != null; head = proposals.poll()) {
+            head.listener.accept(new ProposeResult.Indeterminate(head.term));
+        }
+        for (PendingRead head = reads.poll(); head != null; head = reads.poll()) {
+            head.answer.completeExceptionally(readFailure);
+        }
+    }
+}

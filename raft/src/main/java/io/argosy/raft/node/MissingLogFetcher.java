@@ -1,0 +1,558 @@
+package io.argosy.raft.node;
+
+import io.argosy.raft.LogEntry;
+import io.argosy.raft.RaftNode.CorruptEntryException;
+import io.argosy.raft.RaftNode.TrimmedException;
+import io.argosy.raft.RaftStatus.CatchUpProgress;
+import io.argosy.raft.RaftStatus.CorruptRange;
+import io.argosy.raft.ReplicaId;
+import io.argosy.raft.core.IndexRange;
+import io.argosy.raft.core.RestoredRaftState.TermStart;
+import io.argosy.raft.storage.DiskFullException;
+import io.argosy.raft.storage.RaftLog;
+import io.argosy.raft.storage.ReplacementSegment;
+import io.argosy.raft.storage.ReplicaStore;
+import io.argosy.raft.transport.BulkTransfer;
+import java.io.IOException;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Fetches missing log entries from peers: corrupt entries, and older entries to backfill, newest first (D2). It
+ * rebuilds one segment at a time in a temporary file, which the log writer then renames into place.
+ *
+ * <p>A peer's entry is accepted only if it must be the same entry (R32): either its index is committed on both
+ * replicas, or it has the term that the local log records for that index. Runs on the bulk transfer thread.
+ */
+final class MissingLogFetcher {
+
+    private static final Logger log = LoggerFactory.getLogger(MissingLogFetcher.class);
+
+    private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+    private final ReplicaStore store;
+    private final RaftLog raftLog;
+    private final BulkFetchClient calls;
+    private final ByteRateLimiter pace;
+    private final ReplicaCallbacks replica;
+
+    private Phase phase = Phase.IDLE;
+    private long requestId;
+    private Optional<ReplacementSegment> patch = Optional.empty();
+    private List<ReplicaId> sources = List.of();
+    private int source;
+    /** The last index that peers could not provide, and the number of peers that were asked for it. */
+    private long failedIndex;
+
+    private int failures;
+    /** The peers that responded that the entry is trimmed, corrupt or beyond the end of their log. */
+    private final Set<ReplicaId> lackedBy = new HashSet<>();
+
+    private boolean prepending;
+    /** During a repair, the index range of the segment being rewritten, and the part of that range to keep. */
+    private IndexRange file = new IndexRange(1, 1);
+
+    private IndexRange wanted = new IndexRange(1, 1);
+
+    /** Segments that could not be repaired in this round. Later segments are still attempted. */
+    private final Set<IndexRange> stuck = new HashSet<>();
+
+    private boolean prependingStuck;
+
+    private long fetchedBytes;
+    private boolean trimmedElsewhere;
+    /** Whether the patch covers only the end of its segment, because no replica has the beginning. */
+    private boolean shortened;
+
+    private long dueNanos;
+    private boolean due;
+    private volatile Optional<CatchUpProgress> progress = Optional.empty();
+
+    private enum Phase {
+        IDLE,
+        /** Querying a peer for the start of the segment to backfill, or for the term before the lost entries. */
+        LOCATING,
+        FILLING,
+        /** A request to a peer is in flight. */
+        WAITING,
+        /** The log writer is renaming the new segment into place. */
+        INSERTING
+    }
+
+    /** The operations that the fetcher needs from the replica. */
+    interface ReplicaCallbacks {
+        /** Returns the peers to fetch from, in order of preference. */
+        List<ReplicaId> peers();
+
+        /** Returns the commit index, up to which all replicas have the same entries. */
+        long committedIndex();
+
+        /** Returns the lowest index that the state still refers to. */
+        long neededFromIndex();
+
+        /**
+         * Returns the highest index that may be trimmed: the durable state covers it, and no snapshot reader needs it.
+         */
+        long droppableIndex();
+
+        /** Runs {@code action} on the log writer thread, and then {@code done} on the bulk transfer thread. */
+        void change(RaftLogWriter.DiskAction action, Runnable done);
+
+        /**
+         * Reports that the first of these entries is corrupt locally and trimmed on peers, so it cannot be repaired.
+         */
+        void unrepairable(IndexRange entries);
+
+        /** Reports that entries were repaired or backfilled. */
+        void repaired();
+
+        /** Reports that the first index of the log has increased. */
+        void trimmed();
+    }
+
+    MissingLogFetcher(ReplicaStore store, BulkFetchClient calls, ByteRateLimiter pace, ReplicaCallbacks replica) {
+        this.store = store;
+        this.raftLog = store.log();
+        this.calls = calls;
+        this.pace = pace;
+        this.replica = replica;
+    }
+
+    /** Returns the progress of the current fetch. May be called from any thread. */
+    Optional<CatchUpProgress> progress() {
+        return progress;
+    }
+
+    /** Schedules a check for missing or corrupt entries. */
+    void check(long nowNanos) {
+        if (phase == Phase.IDLE) {
+            due = true;
+            dueNanos = nowNanos;
+        }
+    }
+
+    /** Performs the pending work, and returns the nanoseconds until the next step. */
+    long step(long nowNanos) throws IOException {
+        if (phase == Phase.IDLE) {
+            if (!due) {
+                return Long.MAX_VALUE;
+            }
+            if (dueNanos - nowNanos > 0) {
+                return dueNanos - nowNanos;
+            }
+            begin();
+        }
+        while (phase == Phase.LOCATING || phase == Phase.FILLING) {
+            long waitNanos = pace.waitNanos(nowNanos);
+            if (waitNanos > 0) {
+                return waitNanos;
+            }
+            if (phase == Phase.LOCATING) {
+                locate();
+            } else {
+                fill();
+            }
+        }
+        return phase == Phase.IDLE && due ? Math.max(1, dueNanos - nowNanos) : Long.MAX_VALUE;
+    }
+
+    private void begin() throws IOException {
+        due = false;
+        sources = replica.peers();
+        source = 0;
+        fetchedBytes = 0;
+        trimmedElsewhere = false;
+        failures = 0;
+        lackedBy.clear();
+        shortened = false;
+        Optional<IndexRange> range =
+                raftLog.patchRanges().stream().filter(r -> !stuck.contains(r)).findFirst();
+        if (range.isPresent()) {
+            prepending = false;
+            file = range.get();
+            rewrite(file);
+        } else if (isActiveCorrupt()) {
+            phase = Phase.INSERTING;
+            replica.change(() -> unlessFull(store::sealDamaged), () -> {
+                phase = Phase.IDLE;
+                later(isActiveCorrupt() ? RETRY_NANOS : 0);
+            });
+        } else if (!prependingStuck && raftLog.firstIndex() > Math.max(1, replica.neededFromIndex())) {
+            prepending = true;
+            phase = Phase.LOCATING;
+        } else if (prependingStuck || !stuck.isEmpty()) {
+            prependingStuck = false;
+            stuck.clear();
+            later(RETRY_NANOS);
+        }
+    }
+
+    private void rewrite(IndexRange range) throws IOException {
+        wanted = range;
+        if (raftLog.isPrevTermKnown(range.from())) {
+            start(range, termAt(range.from() - 1));
+        } else {
+            phase = Phase.LOCATING;
+        }
+    }
+
+    /** Returns whether the active segment is corrupt. It must be sealed before it can be rewritten. */
+    private boolean isActiveCorrupt() {
+        List<IndexRange> ranges = raftLog.patchRanges();
+        return raftLog.damage().stream()
+                .anyMatch(d -> ranges.stream().noneMatch(r -> r.from() <= d.toIndex() && d.toIndex() <= r.to()));
+    }
+
+    /** Runs the action on the log writer thread. A full disk is only logged, and the repair is retried later. */
+    private static void unlessFull(RaftLogWriter.DiskAction action) throws IOException {
+        try {
+            action.run();
+        } catch (DiskFullException e) {
+            log.warn("disk full, the log is repaired later reason={}", e.getMessage());
+        }
+    }
+
+    private void start(IndexRange range, long prevTerm) throws IOException {
+        log.info(
+                "rewriting a file of the log fromIndex={} toIndex={} because={}",
+                range.from(),
+                range.to(),
+                prepending ? "older log entries are missing on this replica" : "entries or headers are corrupt");
+        patch = Optional.of(store.beginPatch(range, prevTerm));
+        phase = Phase.FILLING;
+    }
+
+    /** Fetches the first entries, together with the term of the entry before them. */
+    private void fetchPrevTerm() {
+        IndexRange range = wanted;
+        send(new BulkTransfer.ReadLog(range.from(), range.to(), BulkTransfer.PART_BYTES_MAX), first -> {
+            if (first.entries().isEmpty() || !isCertain(first.entries().get(0), first.committedIndex())) {
+                nextSource(range.from(), "the peer's entry cannot be verified to be the same entry");
+                return;
+            }
+            if (first.prevTerm() == BulkTransfer.LogChunk.TERM_UNKNOWN) {
+                nextSource(range.from(), "the peer does not know the term of the preceding entry");
+                return;
+            }
+            start(range, first.prevTerm());
+            take(first);
+        });
+    }
+
+    /** Finds the range to fetch. A backfill copies one peer segment at a time, so it asks where that segment starts. */
+    private void locate() {
+        if (!prepending) {
+            fetchPrevTerm();
+            return;
+        }
+        long last = raftLog.firstIndex() - 1;
+        send(new BulkTransfer.ReadLog(last, last, 1), part -> {
+            long from = Math.max(1, Math.max(part.firstIndex(), replica.neededFromIndex()));
+            if (from > last || last > part.committedIndex()) {
+                nextSource(last, "the peer does not have this range of the log");
+                return;
+            }
+            send(new BulkTransfer.ReadLog(from, last, BulkTransfer.PART_BYTES_MAX), first -> {
+                if (first.prevTerm() == BulkTransfer.LogChunk.TERM_UNKNOWN) {
+                    nextSource(last, "the peer does not know the term of the preceding entry");
+                    return;
+                }
+                start(new IndexRange(from, last), first.prevTerm());
+                take(first);
+            });
+        });
+    }
+
+    private void fill() throws IOException {
+        ReplacementSegment filling = patch.orElseThrow();
+        if (filling.isComplete()) {
+            insert(filling);
+            return;
+        }
+        long next = filling.nextIndex();
+        if (!prepending && !isDamaged(next)) {
+            try {
+                List<LogEntry> own = raftLog.read(next, BulkTransfer.PART_BYTES_MAX);
+                filling.add(own);
+                pace.consume(sizeOf(own), calls.nowNanos());
+                return;
+            } catch (CorruptEntryException e) {
+                log.debug("more corruption found during repair index={}", next);
+            } catch (TrimmedException | IllegalArgumentException e) {
+                // Stop early: a throttled read takes long, and insert() would reject the patch anyway.
+                abandon("the log was trimmed or truncated during the fetch");
+                return;
+            }
+        }
+        send(
+                new BulkTransfer.ReadLog(
+                        next, prepending ? filling.range().to() : damagedTo(next), BulkTransfer.PART_BYTES_MAX),
+                this::take);
+    }
+
+    private boolean isDamaged(long index) {
+        return raftLog.damage().stream().anyMatch(d -> d.fromIndex() <= index && index <= d.toIndex());
+    }
+
+    private long damagedTo(long index) {
+        long to = index;
+        for (CorruptRange d : raftLog.damage()) {
+            if (d.fromIndex() <= index && d.toIndex() >= to) {
+                to = d.toIndex();
+            }
+        }
+        return Math.min(to, patch.orElseThrow().range().to());
+    }
+
+    private void take(BulkTransfer.LogChunk part) throws IOException {
+        ReplacementSegment filling = patch.orElseThrow();
+        int certain = 0;
+        for (LogEntry entry : part.entries()) {
+            if (entry.index() != filling.nextIndex() + certain || !isCertain(entry, part.committedIndex())) {
+                break;
+            }
+            fetchedBytes += entry.frameBytes();
+            certain++;
+        }
+        if (certain == 0) {
+            nextSource(filling.nextIndex(), "the peer's entry cannot be verified to be the same entry");
+            return;
+        }
+        filling.add(part.entries().subList(0, certain));
+        progress = Optional.of(new CatchUpProgress(
+                prepending ? "older log" : "damaged entries", sources.get(source), fetchedBytes, 0));
+    }
+
+    private boolean isCertain(LogEntry entry, long committedThere) {
+        long index = entry.index();
+        return (index <= committedThere && index <= replica.committedIndex())
+                || (raftLog.termKnown(index) && termAt(index) == entry.term());
+    }
+
+    @FunctionalInterface
+    private interface ChunkHandler {
+        void receive(BulkTransfer.LogChunk part) throws IOException;
+    }
+
+    private void send(BulkTransfer.ReadLog request, ChunkHandler receiver) {
+        if (source >= sources.size()) {
+            abandonFor("there is no other replica");
+            return;
+        }
+        Phase before = phase;
+        phase = Phase.WAITING;
+        long question = ++requestId;
+        calls.send(sources.get(source), request, answer -> {
+            if (phase != Phase.WAITING || question != requestId) {
+                return; // Stale response: a snapshot has restarted the fetch.
+            }
+            phase = before;
+            if (answer.isPresent() && answer.get() instanceof BulkTransfer.LogChunk part) {
+                pace.consume(sizeOf(part.entries()), calls.nowNanos());
+                receiver.receive(part);
+            } else {
+                // Locating a backfill segment takes two requests, whose failures count for the same index.
+                long index = prepending && before == Phase.LOCATING ? raftLog.firstIndex() - 1 : request.fromIndex();
+                if (answer.isPresent() && answer.get() instanceof BulkTransfer.Rejected refused) {
+                    onRejected(index, refused.reason());
+                }
+                nextSource(index, answer.map(Object::toString).orElse("the request to the peer failed"));
+            }
+        });
+    }
+
+    private void onRejected(long index, BulkTransfer.Reason reason) {
+        trackFailuresOf(index);
+        if (reason == BulkTransfer.Reason.TRIMMED) {
+            trimmedElsewhere = true;
+        }
+        if (reason == BulkTransfer.Reason.TRIMMED
+                || reason == BulkTransfer.Reason.DAMAGED
+                || reason == BulkTransfer.Reason.NEVER_HAD) {
+            lackedBy.add(sources.get(source));
+        }
+    }
+
+    /** Resets the failure count when the index changes, because a peer that lacks one entry may have the next. */
+    private void trackFailuresOf(long index) {
+        if (failedIndex != index) {
+            failedIndex = index;
+            failures = 0;
+            lackedBy.clear();
+        }
+    }
+
+    private static long sizeOf(List<LogEntry> entries) {
+        long bytes = 0;
+        for (LogEntry entry : entries) {
+            bytes += entry.frameBytes();
+        }
+        return bytes;
+    }
+
+    /** Switches to the next peer, and gives up once every peer has failed to provide this entry. */
+    private void nextSource(long index, String reason) throws IOException {
+        log.info("cannot fetch log entries index={} from={} reason={}", index, sources.get(source), reason);
+        trackFailuresOf(index);
+        source = (source + 1) % sources.size();
+        if (++failures == sources.size()) {
+            if (canDropEntry()) {
+                dropEntry();
+            } else {
+                abandonFor("no replica could provide the entries");
+            }
+        }
+    }
+
+    private long nextIndex() {
+        return patch.map(ReplacementSegment::nextIndex).orElse(wanted.from());
+    }
+
+    /**
+     * Returns whether the log can be trimmed past the corrupt entry: no peer has it, the state covers its whole
+     * segment, and its payload is not needed.
+     */
+    private boolean canDropEntry() {
+        long index = nextIndex();
+        return !prepending
+                && trimmedElsewhere
+                && failedIndex == index
+                && lackedBy.containsAll(sources)
+                && index < replica.neededFromIndex()
+                && wanted.to() <= replica.droppableIndex()
+                && wanted.to() <= replica.committedIndex();
+    }
+
+    /** Trims the log past the corrupt entry, rewriting the part of its segment that is still needed. */
+    private void dropEntry() throws IOException {
+        long index = nextIndex();
+        long to = wanted.to();
+        long from = Math.max(index + 1, replica.neededFromIndex());
+        log.warn(
+                "a corrupt entry is dropped because no replica has a copy: the log now starts after it index={}",
+                index);
+        reset();
+        if (from > to) {
+            phase = Phase.INSERTING;
+            replica.change(() -> raftLog.trim(to), () -> {
+                phase = Phase.IDLE;
+                if (raftLog.firstIndex() > to) {
+                    replica.trimmed();
+                    replica.repaired();
+                } else {
+                    stuck.add(file);
+                }
+                later(0);
+            });
+            return;
+        }
+        shortened = true;
+        rewrite(new IndexRange(from, to));
+    }
+
+    private void insert(ReplacementSegment filled) throws IOException {
+        filled.seal();
+        phase = Phase.INSERTING;
+        boolean[] inserted = new boolean[1];
+        boolean trims = shortened;
+        boolean[] trimmed = new boolean[1];
+        RaftLogWriter.DiskAction into = () -> {
+            if (trims) {
+                long before = raftLog.firstIndex();
+                raftLog.trim(filled.range().to());
+                trimmed[0] = raftLog.firstIndex() > before;
+            }
+            inserted[0] = store.insert(filled);
+        };
+        replica.change(() -> unlessFull(into), () -> {
+            boolean done = inserted[0];
+            reset();
+            if (trimmed[0]) {
+                replica.trimmed();
+            }
+            if (done) {
+                replica.repaired();
+                later(0);
+            } else {
+                log.info("the log changed while one of its files was being rewritten, or the rewritten file does"
+                        + " not match the log");
+                skip();
+            }
+        });
+    }
+
+    /** Skips this segment for now, so that other segments are repaired first. */
+    private void abandonFor(String reason) {
+        if (trimmedElsewhere && !prepending) {
+            replica.unrepairable(new IndexRange(nextIndex(), wanted.to()));
+        }
+        abandon(reason);
+        skip();
+    }
+
+    private void skip() {
+        if (prepending) {
+            prependingStuck = true;
+        } else {
+            stuck.add(file);
+        }
+        later(0);
+    }
+
+    private void abandon(String reason) {
+        log.warn("missing log entries cannot be fetched for now reason={}", reason);
+        reset();
+        later(RETRY_NANOS);
+    }
+
+    /** Aborts the current fetch because the disk is full. */
+    void abort() {
+        if (phase == Phase.IDLE) {
+            later(RETRY_NANOS); // Creating the temporary file may have failed.
+        } else if (phase != Phase.INSERTING) {
+            abandon("disk full");
+        }
+    }
+
+    /** Starts over, because a snapshot has replaced the log. */
+    void restart() {
+        reset();
+        stuck.clear();
+        prependingStuck = false;
+        later(0);
+    }
+
+    private void reset() {
+        if (patch.isPresent()) {
+            try {
+                patch.get().close();
+            } catch (IOException e) {
+                // The temporary files are deleted before the next patch starts.
+                log.debug("closing a temporary log file failed", e);
+            }
+        }
+        patch = Optional.empty();
+        phase = Phase.IDLE;
+        progress = Optional.empty();
+    }
+
+    private void later(long nanos) {
+        due = true;
+        dueNanos = calls.nowNanos() + nanos;
+    }
+
+    private long termAt(long index) {
+        long term = 0;
+        for (TermStart start : raftLog.terms()) {
+            if (start.firstIndex() <= index) {
+                term = start.term();
+            }
+        }
+        return term;
+    }
+}

@@ -1,0 +1,71 @@
+package io.argosy.raft.node;
+
+import io.argosy.raft.LogEntry;
+import io.argosy.raft.RaftNode.CorruptEntryException;
+import io.argosy.raft.RaftNode.TrimmedException;
+import io.argosy.raft.core.RestoredRaftState.TermStart;
+import io.argosy.raft.storage.RaftLog;
+import io.argosy.raft.transport.BulkTransfer;
+import io.argosy.raft.transport.BulkTransfer.Reason;
+import java.io.IOException;
+import java.util.List;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Serves log entries from the local disk to peers that repair or backfill. Runs on the bulk transfer thread. */
+final class PeerLogServer {
+
+    private static final Logger log = LoggerFactory.getLogger(PeerLogServer.class);
+
+    private final RaftLog raftLog;
+    private final LongSupplier committedIndex;
+    private final Runnable damageFound;
+
+    /**
+     * Creates the server.
+     *
+     * @param committedIndex supplies the highest index that is committed and locally durable
+     */
+    PeerLogServer(RaftLog raftLog, LongSupplier committedIndex, Runnable damageFound) {
+        this.raftLog = raftLog;
+        this.committedIndex = committedIndex;
+        this.damageFound = damageFound;
+    }
+
+    BulkTransfer.Response read(BulkTransfer.ReadLog request) {
+        long from = request.fromIndex();
+        // Get the commit index before reading: an entry that is uncommitted now may be replaced after the read.
+        long committed = committedIndex.getAsLong();
+        if (from > raftLog.lastIndex()) {
+            return new BulkTransfer.Rejected(Reason.NEVER_HAD, "the log ends at " + raftLog.lastIndex());
+        }
+        try {
+            List<LogEntry> entries = raftLog.read(from, request.bytesMax());
+            int wanted = (int) Math.min(entries.size(), request.toIndex() - from + 1);
+            return new BulkTransfer.LogChunk(
+                    raftLog.isPrevTermKnown(from) ? termAt(from - 1) : BulkTransfer.LogChunk.TERM_UNKNOWN,
+                    raftLog.segmentStart(Math.min(request.toIndex(), raftLog.lastIndex())),
+                    committed,
+                    entries.subList(0, wanted));
+        } catch (TrimmedException e) {
+            return new BulkTransfer.Rejected(Reason.TRIMMED, String.valueOf(e.getMessage()));
+        } catch (CorruptEntryException e) {
+            damageFound.run();
+            return new BulkTransfer.Rejected(Reason.DAMAGED, String.valueOf(e.getMessage()));
+        } catch (IOException | IllegalArgumentException e) {
+            log.warn("cannot read log for a peer request={}", request, e);
+            return new BulkTransfer.Rejected(Reason.LATER, String.valueOf(e.getMessage()));
+        }
+    }
+
+    private long termAt(long index) {
+        long term = 0;
+        for (TermStart start : raftLog.terms()) {
+            if (start.firstIndex() <= index) {
+                term = start.term();
+            }
+        }
+        return term;
+    }
+}

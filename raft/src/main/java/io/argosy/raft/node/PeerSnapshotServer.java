@@ -1,0 +1,137 @@
+package io.argosy.raft.node;
+
+import io.argosy.raft.StateMachine;
+import io.argosy.raft.storage.OutgoingSnapshot;
+import io.argosy.raft.storage.ReplicaStore;
+import io.argosy.raft.transport.BulkTransfer;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Serves snapshots to peers. A snapshot is taken on request and kept for a while after its last read, so that the peer
+ * can still get the entries that follow it. Runs on the bulk transfer thread.
+ */
+final class PeerSnapshotServer {
+
+    private static final Logger log = LoggerFactory.getLogger(PeerSnapshotServer.class);
+
+    /** The idle time after which the snapshot is deleted. The peer must resume log replication within this time. */
+    private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+    /** The maximum age of a snapshot that is reused for a new request. */
+    private static final long FRESH_NANOS = TimeUnit.SECONDS.toNanos(60);
+
+    private static final long NOTHING_PINNED = Long.MAX_VALUE;
+
+    private final StateMachine stateMachine;
+    private final ReplicaStore store;
+    private Optional<OutgoingSnapshot> current = Optional.empty();
+    private long id;
+    private long takenNanos;
+    private long usedNanos;
+    private volatile long pinnedIndex = NOTHING_PINNED;
+
+    PeerSnapshotServer(StateMachine stateMachine, ReplicaStore store) {
+        this.stateMachine = stateMachine;
+        this.store = store;
+    }
+
+    /**
+     * Returns the highest index that may be trimmed, because a snapshot's reader needs the entries after it. May be
+     * called from any thread.
+     */
+    long pinnedIndex() {
+        return pinnedIndex;
+    }
+
+    BulkTransfer.Response open(long nowNanos) {
+        if (current.isEmpty() || nowNanos - takenNanos > FRESH_NANOS) {
+            drop();
+            if (!store.log().damage().isEmpty()) {
+                // A lost entry may have changed the membership, which the snapshot must contain (R25).
+                return new BulkTransfer.Rejected(
+                        BulkTransfer.Reason.LATER,
+                        "the log of this replica is corrupt: a replica with an intact log must be the leader");
+            }
+            try {
+                if (!take(nowNanos)) {
+                    drop();
+                    return new BulkTransfer.Rejected(
+                            BulkTransfer.Reason.LATER, "this replica has not applied any entry yet");
+                }
+            } catch (IOException e) {
+                log.warn("cannot take a snapshot for a peer", e);
+                drop();
+                return new BulkTransfer.Rejected(
+                        BulkTransfer.Reason.LATER, "taking a snapshot failed: " + e.getMessage());
+            }
+        }
+        usedNanos = nowNanos;
+        return new BulkTransfer.OpenedSnapshot(
+                id, current.orElseThrow().manifest().encode());
+    }
+
+    /** Takes a snapshot. Returns false if nothing is applied yet, for example because this store was just replaced. */
+    private boolean take(long nowNanos) throws IOException {
+        // Prevent trimming first, because the term at the snapshot's index must still be known afterwards.
+        pinnedIndex = store.log().firstIndex();
+        long index = stateMachine.snapshot(store.checkpointDirectory());
+        if (index == 0) {
+            store.checkpointDirectory(); // Deletes the files that were written.
+            return false;
+        }
+        OutgoingSnapshot taken = store.offerSnapshot(index);
+        current = Optional.of(taken);
+        id++;
+        takenNanos = nowNanos;
+        pinnedIndex = index;
+        log.info(
+                "took a snapshot for a peer index={} files={} bytes={}",
+                index,
+                taken.manifest().files().size(),
+                taken.manifest().sizeBytes());
+        return true;
+    }
+
+    BulkTransfer.Response read(BulkTransfer.ReadSnapshot request, long nowNanos) {
+        if (current.isEmpty() || request.snapshot() != id) {
+            return new BulkTransfer.Rejected(
+                    BulkTransfer.Reason.GONE, "snapshot " + request.snapshot() + " no longer exists on this replica");
+        }
+        usedNanos = nowNanos;
+        try {
+            ByteBuffer bytes = current.get().read(request.file(), request.offset(), request.bytes());
+            return new BulkTransfer.SnapshotChunk(bytes, io.argosy.raft.LogEntry.crcOf(bytes));
+        } catch (IllegalArgumentException e) {
+            return new BulkTransfer.Rejected(BulkTransfer.Reason.GONE, String.valueOf(e.getMessage()));
+        } catch (IOException e) {
+            log.warn("cannot read a part of a snapshot request={}", request, e);
+            return new BulkTransfer.Rejected(BulkTransfer.Reason.LATER, String.valueOf(e.getMessage()));
+        }
+    }
+
+    /** Deletes an idle snapshot, and returns the nanoseconds until the next check. */
+    long step(long nowNanos) {
+        if (current.isPresent() && nowNanos - usedNanos > IDLE_NANOS) {
+            drop();
+        }
+        return current.isPresent() ? Math.max(1, usedNanos + IDLE_NANOS - nowNanos + 1) : Long.MAX_VALUE;
+    }
+
+    void drop() {
+        pinnedIndex = NOTHING_PINNED;
+        if (current.isPresent()) {
+            try {
+                current.get().close();
+            } catch (IOException e) {
+                // The next startup deletes the remaining files.
+                log.warn("cannot delete a snapshot", e);
+            }
+            current = Optional.empty();
+        }
+    }
+}

@@ -1,0 +1,292 @@
+package io.argosy.raft.node;
+
+import io.argosy.raft.EntryType;
+import io.argosy.raft.LogEntry;
+import io.argosy.raft.Membership;
+import io.argosy.raft.RaftConfig;
+import io.argosy.raft.RaftMember;
+import io.argosy.raft.RaftStatus.CorruptRange;
+import io.argosy.raft.ReplicaId;
+import io.argosy.raft.core.HardState;
+import io.argosy.raft.core.LogEnd;
+import io.argosy.raft.core.RestoredRaftState;
+import io.argosy.raft.core.RestoredRaftState.TermStart;
+import io.argosy.raft.storage.Disk;
+import io.argosy.raft.storage.LocalStore;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Forcibly recovers a group that has permanently lost the majority of its voters (docs/internals/raft-rules.md, section
+ * 12). It works offline on the data directories of the surviving replicas, and locks them while open. Entries stored
+ * only on the failed replicas are lost, even if they were acknowledged.
+ *
+ * <p>The most up-to-date survivor gets a membership without the failed replicas, as the first entry of a new term. All
+ * given survivors get that term and a new, higher recovery epoch. Peers and name servers then reject replicas of an
+ * older epoch. An interrupted recovery must be repeated from the start.
+ */
+public final class QuorumLossRecovery implements AutoCloseable {
+
+    private final List<OpenStore> opened = new ArrayList<>();
+
+    private record OpenStore(LocalStore store, SurvivingReplica survivor) {}
+
+    /**
+     * The state found in the data directory of a surviving replica.
+     *
+     * @param appliedIndex the index that is durable in its state, and therefore known to be committed
+     * @param membership the membership in effect at the end of its log
+     * @param mayHaveLostMore whether its log was once longer, so that it would not vote for a candidate with the same
+     *     log
+     */
+    public record SurvivingReplica(
+            Path folder,
+            ReplicaId id,
+            UUID storeUuid,
+            String groupName,
+            long recoveryEpoch,
+            long term,
+            long firstIndex,
+            long lastIndex,
+            long lastTerm,
+            long appliedIndex,
+            List<CorruptRange> damage,
+            Membership membership,
+            boolean mayHaveLostMore) {}
+
+    /** A recovery plan, or the reason why the group cannot be recovered. */
+    public sealed interface PlanResult {
+
+        record Rejected(String reason) implements PlanResult {}
+
+        /**
+         * The changes that the recovery will write.
+         *
+         * @param source the survivor whose log the group continues with
+         * @param membership the new membership
+         */
+        record RecoveryPlan(SurvivingReplica source, Membership membership, long term, long recoveryEpoch)
+                implements PlanResult {}
+    }
+
+    /** Reads the applied index of the state in a data directory, or 0 if there is no state. */
+    public interface AppliedIndexReader {
+        long of(Path folder) throws IOException;
+    }
+
+    /**
+     * Opens the data directories and recovers their logs as a normal startup would.
+     *
+     * @throws Disk.StoreLockedException if a process is using one of the directories
+     * @throws io.argosy.raft.storage.CorruptStoreException if a directory is too corrupt for a replica to start
+     * @throws IllegalArgumentException if a directory does not belong to a member of a group
+     */
+    public static QuorumLossRecovery open(
+            Disk disk, List<Path> folders, RaftConfig.StorageConfig storage, AppliedIndexReader applied)
+            throws IOException {
+        QuorumLossRecovery all = new QuorumLossRecovery();
+        try {
+            for (Path folder : folders) {
+                if (!disk.exists(folder.resolve("identity"))) {
+                    throw new IllegalArgumentException(folder + " is not the data directory of a replica");
+                }
+                LocalStore store = LocalStore.openStepped(disk, folder, storage, UUID::randomUUID);
+                try {
+                    all.opened.add(new OpenStore(store, survivor(folder, store, applied.of(folder))));
+                } catch (IOException | RuntimeException e) {
+                    store.close();
+                    throw e;
+                }
+            }
+            return all;
+        } catch (IOException | RuntimeException e) {
+            all.close();
+            throw e;
+        }
+    }
+
+    private static SurvivingReplica survivor(Path folder, LocalStore store, long appliedIndex) throws IOException {
+        RestoredRaftState restored =
+                store.restored(Math.max(appliedIndex, store.log().firstIndex() - 1));
+        Membership membership = restored.membership()
+                .orElseThrow(() -> new IllegalArgumentException(folder + " holds a store that belongs to no group"))
+                .membership();
+        RaftMember self = membership.members().stream()
+                .filter(member -> member.isStore(store.storeUuid()))
+                .findFirst()
+                .orElseThrow(() -> new IllegalArgumentException(folder + " holds store " + store.storeUuid()
+                        + ", which is not a member of its group: it was removed, or never added"));
+        List<TermStart> terms = restored.terms();
+        return new SurvivingReplica(
+                folder,
+                self.id(),
+                store.storeUuid(),
+                store.groupName().orElse(""),
+                store.recoveryEpoch(),
+                restored.hardState().term(),
+                restored.firstIndex(),
+                restored.lastIndex(),
+                terms.isEmpty() ? 0 : terms.get(terms.size() - 1).term(),
+                appliedIndex,
+                store.log().damage(),
+                membership,
+                !restored.hardState().reached().equals(LogEnd.NONE));
+    }
+
+    /** Returns the survivors, in the order in which their directories were given. */
+    public List<SurvivingReplica> survivors() {
+        return opened.stream().map(OpenStore::survivor).toList();
+    }
+
+    /**
+     * Plans the recovery without changing anything.
+     *
+     * @param dead all other members of the group, which will be removed permanently
+     * @param wanted the survivor whose log to continue with, or empty for the most up-to-date one
+     */
+    public PlanResult plan(Set<ReplicaId> dead, Optional<ReplicaId> wanted) {
+        List<SurvivingReplica> survivors = survivors();
+        Set<UUID> groups = survivors.stream()
+                .map(survivor -> survivor.membership.groupUuid())
+                .collect(Collectors.toSet());
+        if (groups.size() != 1) {
+            return new PlanResult.Rejected("the directories belong to different groups: " + groups);
+        }
+        Set<ReplicaId> alive =
+                survivors.stream().map(SurvivingReplica::id).collect(Collectors.toCollection(TreeSet::new));
+        if (alive.size() != survivors.size()) {
+            return new PlanResult.Rejected(
+                    "two of the directories are copies of the same replica: specify each replica once");
+        }
+        SurvivingReplica ahead = survivors.stream()
+                .max(Comparator.comparingLong(SurvivingReplica::lastTerm)
+                        .thenComparingLong(SurvivingReplica::lastIndex)
+                        .thenComparing(survivor -> survivor.damage.isEmpty())
+                        .thenComparing(SurvivingReplica::id, Comparator.reverseOrder()))
+                .orElseThrow();
+        Optional<SurvivingReplica> source = wanted.isEmpty()
+                ? Optional.of(ahead)
+                : survivors.stream().filter(s -> s.id.equals(wanted.get())).findFirst();
+        if (source.isEmpty()) {
+            return new PlanResult.Rejected("no directory of replica " + wanted.get() + " was given");
+        }
+        return plan(source.get(), alive, dead);
+    }
+
+    private PlanResult plan(SurvivingReplica source, Set<ReplicaId> alive, Set<ReplicaId> dead) {
+        Membership before = source.membership;
+        for (RaftMember member : before.members()) {
+            boolean lives = alive.contains(member.id());
+            if (lives == dead.contains(member.id())) {
+                return new PlanResult.Rejected(
+                        lives
+                                ? "replica " + member.id() + " is listed as dead, but its directory was given"
+                                : "replica " + member.id()
+                                        + " of the group is neither given as a directory nor listed as dead");
+            }
+        }
+        for (ReplicaId id : dead) {
+            if (before.member(id).isEmpty()) {
+                return new PlanResult.Rejected(
+                        "replica " + id + " is listed as dead, but is not a member of the group");
+            }
+        }
+        for (ReplicaId id : alive) {
+            if (before.member(id).isEmpty()) {
+                return new PlanResult.Rejected("replica " + id + " is not a member of the group according to replica "
+                        + source.id + ": omit its directory, and add the replica again afterwards");
+            }
+        }
+        long voters =
+                before.voters().stream().filter(v -> alive.contains(v.id())).count();
+        long whole = survivors().stream()
+                .filter(survivor ->
+                        !survivor.mayHaveLostMore && before.voter(survivor.id).isPresent())
+                .count();
+        if (voters >= before.majority() && whole >= before.majority()) {
+            return new PlanResult.Rejected(voters + " of " + before.voters().size()
+                    + " voters are left, a majority: start them, and replace the others with 'argosy raft"
+                    + " replace'. No data needs to be lost");
+        }
+        if (!source.damage.isEmpty()) {
+            return new PlanResult.Rejected("the log of replica " + source.id + " is corrupt at " + source.damage
+                    + ", and a replica with a corrupt log cannot be the leader: recover from another replica"
+                    + " (--from), or from a backup");
+        }
+        List<RaftMember> left =
+                before.voters().stream().filter(v -> alive.contains(v.id())).toList();
+        List<RaftMember> learners =
+                before.learners().stream().filter(l -> alive.contains(l.id())).toList();
+        if (left.isEmpty()) {
+            // Only learners survive, so promote the source to a voter.
+            left = List.of(before.member(source.id).orElseThrow());
+            learners = learners.stream().filter(l -> !l.id().equals(source.id)).toList();
+        }
+        if (left.stream().noneMatch(voter -> voter.id().equals(source.id))) {
+            return new PlanResult.Rejected("replica " + source.id
+                    + " has the most recent log but is a learner, which cannot be the leader while voters are"
+                    + " left: omit the other replicas and add them again afterwards");
+        }
+        List<ReplicaId> retired =
+                Stream.concat(before.retired().stream(), dead.stream()).toList();
+        long term = survivors().stream().mapToLong(SurvivingReplica::term).max().orElseThrow() + 1;
+        long epoch = survivors().stream()
+                        .mapToLong(SurvivingReplica::recoveryEpoch)
+                        .max()
+                        .orElseThrow()
+                + 1;
+        return new PlanResult.RecoveryPlan(
+                source, new Membership(before.groupUuid(), left, learners, retired, before.flush()), term, epoch);
+    }
+
+    /** Executes the plan. The changes are durable on return. */
+    public void execute(PlanResult.RecoveryPlan plan) throws IOException {
+        // Write the term and vote first, so that no survivor can elect another leader in the new term.
+        HardState state = new HardState(plan.term(), Optional.of(plan.source().id()));
+        for (OpenStore each : opened) {
+            each.store.saveHardState(state);
+        }
+        for (OpenStore each : opened) {
+            each.store.beginEpoch(plan.recoveryEpoch());
+        }
+        for (OpenStore each : opened) {
+            if (each.survivor.equals(plan.source())) {
+                long index = plan.source().lastIndex() + 1;
+                each.store
+                        .log()
+                        .append(List.of(LogEntry.of(
+                                index,
+                                plan.term(),
+                                EntryType.CONFIG,
+                                plan.membership().encode())));
+                each.store.log().sync();
+                each.store.maintain();
+            }
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        IOException failed = null;
+        for (OpenStore each : opened) {
+            try {
+                each.store.close();
+            } catch (IOException e) {
+                failed = e;
+            }
+        }
+        opened.clear();
+        if (failed != null) {
+            throw failed;
+        }
+    }
+}

@@ -1,0 +1,167 @@
+package io.argosy.raft.node;
+
+import io.argosy.raft.ChangeRejection;
+import io.argosy.raft.ChangeRejection.Reason;
+import io.argosy.raft.Membership;
+import io.argosy.raft.MembershipChange;
+import io.argosy.raft.RaftAdminResult;
+import io.argosy.raft.RaftConfig;
+import io.argosy.raft.RaftMember;
+import io.argosy.raft.RaftNode.AdminOperations;
+import io.argosy.raft.RaftStatus;
+import io.argosy.raft.ReplicaId;
+import io.argosy.raft.storage.ReplicaStore;
+import io.argosy.raft.transport.PeerTransport;
+import io.argosy.raft.transport.PeerTransport.StoreDescription;
+import java.net.ConnectException;
+import java.net.UnknownHostException;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/**
+ * Implements the administrative Raft operations, from any thread. A new replica's store first joins the group, so that
+ * it follows the leader, and is then added to the membership. A store that joined but was never added waits harmlessly
+ * as a non-member.
+ */
+final class RaftAdminOperations implements AdminOperations {
+
+    private final RaftConfig config;
+    private final ReplicaStore store;
+    private final PeerTransport transport;
+    private final Supplier<RaftStatus> status;
+    private final Consumer<RaftLoopEvent> inbox;
+
+    RaftAdminOperations(
+            RaftConfig config,
+            ReplicaStore store,
+            PeerTransport transport,
+            Supplier<RaftStatus> status,
+            Consumer<RaftLoopEvent> inbox) {
+        this.config = config;
+        this.store = store;
+        this.transport = transport;
+        this.status = status;
+        this.inbox = inbox;
+    }
+
+    @Override
+    public CompletableFuture<RaftAdminResult> addLearner(ReplicaId id, String peerAddress, String services) {
+        RaftStatus now = status.get();
+        Optional<Membership> founding = store.initialMembership();
+        if (!now.leading() || now.membership().isEmpty() || founding.isEmpty()) {
+            return CompletableFuture.completedFuture(new RaftAdminResult.NotLeader(now.leader()));
+        }
+        Membership members = now.membership().get();
+        if (members.isRetired(id) || members.member(id).isPresent()) {
+            // Let the core reject the request, without contacting the new store. The UUID is a placeholder.
+            return change(
+                    new MembershipChange.AddLearner(members.member(id).orElse(new RaftMember(id, new UUID(0, 0)))));
+        }
+        try {
+            transport.setAddress(id, peerAddress);
+        } catch (IllegalArgumentException e) {
+            return rejected(Reason.WRONG_STORE, String.valueOf(e.getMessage()));
+        }
+        return transport
+                .describeStore(id)
+                .thenCompose(found -> adopt(id, peerAddress, services, found, members, founding.get()))
+                .exceptionally(failure -> {
+                    return new RaftAdminResult.Rejected(new ChangeRejection(
+                            Reason.UNREACHABLE,
+                            "cannot reach replica " + id + " at " + peerAddress + " (" + describe(failure)
+                                    + "): check that it is running and that this is its peer address"));
+                });
+    }
+
+    private static String describe(Throwable failure) {
+        Throwable last = failure;
+        for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+            if (cause instanceof ConnectException) {
+                return "no process listens there";
+            }
+            if (cause instanceof UnknownHostException) {
+                return "the host name cannot be resolved";
+            }
+            last = cause;
+        }
+        return String.valueOf(last.getMessage());
+    }
+
+    private CompletableFuture<RaftAdminResult> adopt(
+            ReplicaId id,
+            String peerAddress,
+            String services,
+            StoreDescription found,
+            Membership members,
+            Membership founding) {
+        String where = "the process at " + peerAddress;
+        if (!found.member().id().equals(id)) {
+            return rejected(
+                    Reason.WRONG_STORE,
+                    where + " is replica " + found.member().id() + ", not " + id
+                            + ": specify the peer address of replica " + id);
+        }
+        if (found.membership()
+                .filter(m -> !m.groupUuid().equals(members.groupUuid()))
+                .isPresent()) {
+            return rejected(
+                    Reason.WRONG_STORE,
+                    where + " already belongs to group UUID "
+                            + found.membership().get().groupUuid()
+                            + ": only a replica with an empty data directory can be added");
+        }
+        RaftMember member =
+                new RaftMember(id, found.member().storeUuid(), peerAddress, services, RaftMember.PRIORITY_DEFAULT);
+        CompletableFuture<Void> adopted = found.membership().isPresent()
+                ? CompletableFuture.completedFuture(null)
+                : transport.adoptGroup(id, config.groupName(), founding);
+        return adopted.thenCompose(done -> change(new MembershipChange.AddLearner(member)));
+    }
+
+    @Override
+    public CompletableFuture<RaftAdminResult> promote(ReplicaId id) {
+        return change(new MembershipChange.Promote(id));
+    }
+
+    @Override
+    public CompletableFuture<RaftAdminResult> remove(ReplicaId id) {
+        return change(new MembershipChange.Remove(id));
+    }
+
+    @Override
+    public CompletableFuture<RaftAdminResult> checkRemoval(ReplicaId id) {
+        CompletableFuture<RaftAdminResult> answer = new CompletableFuture<>();
+        inbox.accept(new RaftLoopEvent.Judge(new MembershipChange.Remove(id), answer));
+        return answer;
+    }
+
+    @Override
+    public CompletableFuture<RaftAdminResult> changeFlush(RaftConfig.FlushMode flush) {
+        return change(new MembershipChange.ChangeFlush(flush));
+    }
+
+    @Override
+    public CompletableFuture<RaftAdminResult> setPriority(ReplicaId id, int priority) {
+        return change(new MembershipChange.SetPriority(id, priority));
+    }
+
+    @Override
+    public CompletableFuture<RaftAdminResult> transferLeadership(Optional<ReplicaId> to) {
+        CompletableFuture<RaftAdminResult> answer = new CompletableFuture<>();
+        inbox.accept(new RaftLoopEvent.Transfer(to, answer));
+        return answer;
+    }
+
+    private CompletableFuture<RaftAdminResult> change(MembershipChange change) {
+        CompletableFuture<RaftAdminResult> answer = new CompletableFuture<>();
+        inbox.accept(new RaftLoopEvent.Change(change, answer));
+        return answer;
+    }
+
+    private static CompletableFuture<RaftAdminResult> rejected(Reason reason, String text) {
+        return CompletableFuture.completedFuture(new RaftAdminResult.Rejected(new ChangeRejection(reason, text)));
+    }
+}

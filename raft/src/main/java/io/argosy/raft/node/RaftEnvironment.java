@@ -1,0 +1,38 @@
+package io.argosy.raft.node;
+
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.UUID;
+import java.util.concurrent.ThreadFactory;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
+
+/**
+ * A node's injected dependencies other than the disk and the network.
+ *
+ * @param nanoClock a monotonic clock
+ * @param random randomizes election timeouts; used only in the event loop
+ * @param uuids generates the UUIDs of new groups
+ * @param threads creates the node's threads, which the node then names
+ * @param failure called after a fatal error
+ * @param clock the wall clock that names diagnostic bundles; no Raft decision depends on it
+ */
+public record RaftEnvironment(
+        LongSupplier nanoClock,
+        RandomGenerator random,
+        Supplier<UUID> uuids,
+        ThreadFactory threads,
+        FatalErrorHandler failure,
+        InstantSource clock) {
+
+    /** Uses a wall clock that treats the monotonic clock as the time since 1970. */
+    public RaftEnvironment(
+            LongSupplier nanoClock,
+            RandomGenerator random,
+            Supplier<UUID> uuids,
+            ThreadFactory threads,
+            FatalErrorHandler failure) {
+        this(nanoClock, random, uuids, threads, failure, () -> Instant.EPOCH.plusNanos(nanoClock.getAsLong()));
+    }
+}

@@ -1,0 +1,594 @@
+package io.argosy.raft.node;
+
+import io.argosy.raft.LogEntry;
+import io.argosy.raft.Membership;
+import io.argosy.raft.RaftConfig;
+import io.argosy.raft.core.HardState;
+import io.argosy.raft.core.RaftMessage;
+import io.argosy.raft.core.RaftOutput.OutboundMessage;
+import io.argosy.raft.core.RaftOutput.PersistRequest;
+import io.argosy.raft.storage.Disk;
+import io.argosy.raft.storage.DiskFullException;
+import io.argosy.raft.storage.RaftLog;
+import io.argosy.raft.storage.ReplicaStore;
+import io.argosy.raft.transport.PeerTransport;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import org.jctools.queues.MpscUnboundedArrayQueue;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The worker that makes write requests durable in order, and then sends the messages that waited for them. All requests
+ * queued during one fsync share the next fsync (group commit). Only this worker writes to the store. Its queue is
+ * bounded by the core's limits on uncommitted and in-flight bytes.
+ *
+ * <p>A step consists of {@link #gather} and {@link #perform}. The simulator inserts the disk latency between them.
+ */
+final class RaftLogWriter implements SteppedWorker {
+
+    private static final Logger log = LoggerFactory.getLogger(RaftLogWriter.class);
+
+    private static final long BATCH_BYTES_MAX = 4 << 20;
+    private static final long ASYNC_SYNC_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+    /**
+     * The unsynced bytes that trigger an early fsync. Flushing 100 ms of writes at once would stall the next writes.
+     */
+    private static final long ASYNC_SYNC_BYTES = 4 << 20;
+
+    private static final long SPACE_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+    private static final long DISK_FULL_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final long SLOW_LINE_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final long RESERVE_BYTES_MIN = 1 << 20;
+    private static final long RESERVE_BYTES_MAX = 64 << 20;
+
+    private final RaftConfig config;
+    private final Disk disk;
+    private final ReplicaStore store;
+    private final RaftLog raftLog;
+    private final PeerTransport transport;
+    private final LongSupplier nanoClock;
+    private final WriterListener events;
+    private final WakeupSignal wake;
+    private final Queue<WriterTask> queue = new MpscUnboundedArrayQueue<>(256);
+    /** Tasks that were taken from the queue and are not done yet. */
+    private final ArrayDeque<WriterTask> taken = new ArrayDeque<>();
+    /** The task that {@link #gather} selected for the next {@link #perform}. */
+    private @Nullable WriterTask gathered;
+    /** The remaining writes of the current batch. After a disk-full error, the first one is retried. */
+    private final ArrayDeque<DiskAction> writes = new ArrayDeque<>();
+    /** The requests in the current batch. */
+    private List<PersistRequest> requests = List.of();
+
+    private long batchBytes;
+
+    private final AtomicLong queuedBytes = new AtomicLong();
+    private volatile long maxBytes;
+    private final long reserveBytes;
+    private final long slowNanos;
+
+    private volatile long persistedSequence;
+    /** The start time of the running write or fsync, or 0 if there is none. A clock value of 0 is stored as 1. */
+    private volatile long ioSinceNanos;
+
+    private final AtomicLong writableBytes = new AtomicLong();
+    /** The additional bytes allowed for entries that free space, beyond {@code writableBytes}. */
+    private volatile long overdraftBytes;
+
+    private volatile boolean full;
+    private volatile boolean finishing;
+    private volatile boolean stopped;
+    private volatile boolean leader;
+
+    /** Whether the group uses asynchronous flush, which acknowledges before fsync (D3). */
+    private volatile boolean async;
+    /** The flush mode last applied to the store. */
+    private boolean asyncNow;
+
+    /** The bytes that were acknowledged but not fsynced yet. */
+    private long unsyncedBytes;
+
+    private long nextSyncNanos;
+    private long nextSpaceCheckNanos;
+    private long slowestNanos;
+    private long nextSlowLineNanos;
+
+    /** Callbacks to the event loop, invoked on the writer thread. */
+    interface WriterListener {
+        /** Called when {@link #persistedSequence} has increased. */
+        void persisted();
+
+        void adopted(Membership membership, CompletableFuture<Void> answer);
+
+        /** Called after the log was trimmed. */
+        void trimmed();
+    }
+
+    private sealed interface WriterTask {
+        record Write(PersistRequest request, long sizeBytes) implements WriterTask {}
+
+        record JoinGroup(String groupName, Membership membership, long recoveryEpoch, CompletableFuture<Void> answer)
+                implements WriterTask {}
+
+        record Trim(long upToIndex) implements WriterTask {}
+
+        /** An infrequent change to the store, such as a repair or a snapshot installation. */
+        record StoreChange(DiskAction action, Runnable done) implements WriterTask {}
+    }
+
+    @FunctionalInterface
+    interface DiskAction {
+        void run() throws IOException;
+    }
+
+    RaftLogWriter(
+            RaftConfig config,
+            Disk disk,
+            ReplicaStore store,
+            PeerTransport transport,
+            LongSupplier nanoClock,
+            WriterListener events,
+            WakeupSignal wake)
+            throws IOException {
+        this.wake = wake;
+        this.config = config;
+        this.disk = disk;
+        this.store = store;
+        this.raftLog = store.log();
+        this.transport = transport;
+        this.nanoClock = nanoClock;
+        this.slowNanos = config.timing().electionMin().toNanos() / 2;
+        this.nextSlowLineNanos = nanoClock.getAsLong();
+        this.events = events;
+        long usable = disk.usableBytes(config.dataFolder());
+        limit(config.storage().maxBytes());
+        this.reserveBytes = Math.max(RESERVE_BYTES_MIN, Math.min(RESERVE_BYTES_MAX, usable / 16));
+        checkSpace();
+    }
+
+    // ---------------------------------------------------------------------------------------------- for any thread
+
+    void persist(PersistRequest request) {
+        long bytes = 0;
+        for (LogEntry entry : request.entries()) {
+            bytes += entry.frameBytes();
+        }
+        queuedBytes.addAndGet(bytes);
+        queue.add(new WriterTask.Write(request, bytes));
+        wake.raise();
+    }
+
+    /** Sets the maximum log size, effective at the next space check; 0 means that only the disk limits it. */
+    void limit(long logBytesMax) {
+        maxBytes = logBytesMax > 0 ? logBytesMax : Long.MAX_VALUE;
+    }
+
+    /** Enables or disables asynchronous flush, effective from the next batch. */
+    void async(boolean wanted) {
+        async = wanted;
+    }
+
+    /** Sets the role for the next batches. The leader writes through the page cache, because consumers read from it. */
+    void setLeader(boolean isLeader) {
+        leader = isLeader;
+    }
+
+    void adopt(String groupName, Membership membership, long recoveryEpoch, CompletableFuture<Void> answer) {
+        queue.add(new WriterTask.JoinGroup(groupName, membership, recoveryEpoch, answer));
+        wake.raise();
+    }
+
+    void trim(long upToIndex) {
+        queue.add(new WriterTask.Trim(upToIndex));
+        wake.raise();
+    }
+
+    /** Runs a change to the store between two batches, and then calls {@code done} on the writer thread. */
+    void change(DiskAction action, Runnable done) {
+        queue.add(new WriterTask.StoreChange(action, done));
+        wake.raise();
+    }
+
+    long persistedSequence() {
+        return persistedSequence;
+    }
+
+    /** Returns the age of the oldest unfinished write or fsync, or 0 if there is none. */
+    long oldestPendingNanos(long nowNanos) {
+        long since = ioSinceNanos;
+        return since == 0 ? 0 : Math.max(0, nowNanos - since);
+    }
+
+    /** Returns the reason for rejecting a proposal of this size, or empty if there is enough disk space for it. */
+    Optional<String> rejection(long proposedBytes) {
+        return rejection(proposedBytes, false);
+    }
+
+    /**
+     * Like {@link #rejection(long)}, with extra space for commands that free space.
+     *
+     * @param makesRoom the result of {@link io.argosy.raft.StateMachine#freesSpace}
+     */
+    Optional<String> rejection(long proposedBytes, boolean makesRoom) {
+        if (full) {
+            return Optional.of("disk full: the log cannot be written");
+        }
+        long writable = writableBytes.get() - queuedBytes.get() + (makesRoom ? overdraftBytes : 0);
+        return proposedBytes <= writable
+                ? Optional.empty()
+                : Optional.of("disk full: " + Math.max(0, writable) + " bytes may still be written to the log");
+    }
+
+    /** Returns whether there is no space for a full batch of new entries (R35). */
+    boolean isFull() {
+        return rejection(config.limits().batchBytesMax()).isPresent();
+    }
+
+    /** Stops the writer once all queued tasks are done. */
+    void finish() {
+        finishing = true;
+        wake.raise();
+    }
+
+    /** Stops the writer as soon as the current action returns, without reporting further completions. */
+    void stop() {
+        stopped = true;
+        wake.raise();
+    }
+
+    // ----------------------------------------------------------------------------------------------- writer thread
+
+    @Override
+    public long step() {
+        if (stopped) {
+            return ENDED;
+        }
+        if (gather()) {
+            return perform();
+        }
+        if (finishing) {
+            sync();
+            while (!writes.isEmpty() && !stopped) {
+                performWrites();
+            }
+            return ENDED;
+        }
+        long now = nanoClock.getAsLong();
+        if (syncIsDue(now)) {
+            sync();
+            return performWrites() ? 0 : DISK_FULL_RETRY_NANOS;
+        }
+        if (now - nextSpaceCheckNanos >= 0) {
+            disk(this::checkSpace);
+        }
+        return unsyncedBytes > 0 ? nextSyncNanos - now : SPACE_CHECK_NANOS;
+    }
+
+    @Override
+    public boolean hasWork() {
+        return finishing || stopped || (!full && !queue.isEmpty());
+    }
+
+    /** Selects the work for the next {@link #perform}. Returns false if there is none. */
+    boolean gather() {
+        if (writes.isEmpty() && gathered == null) {
+            take();
+            gathered = taken.poll();
+            if (gathered instanceof WriterTask.Write write) {
+                gatherBatch(write);
+            } else if (gathered instanceof WriterTask.Trim) {
+                // Later entries may contain copies of the data to be deleted, so they must be durable first.
+                sync();
+            }
+            if (gathered instanceof WriterTask.Write || gathered instanceof WriterTask.JoinGroup) {
+                ioBegins();
+            }
+        }
+        return !writes.isEmpty() || gathered != null;
+    }
+
+    /** Performs the gathered work, and returns the nanoseconds until the next step. */
+    long perform() {
+        if (!performWrites()) {
+            return stopped ? ENDED : DISK_FULL_RETRY_NANOS;
+        }
+        WriterTask task = gathered;
+        gathered = null;
+        if (task instanceof WriterTask.Write) {
+            batchIsDurable();
+        } else if (task instanceof WriterTask.JoinGroup adopt) {
+            adopt(adopt);
+        } else if (task instanceof WriterTask.Trim trim) {
+            disk(() -> raftLog.trim(trim.upToIndex));
+            disk(this::checkSpace);
+            events.trimmed();
+        } else if (task instanceof WriterTask.StoreChange change) {
+            disk(change.action);
+            disk(this::checkSpace);
+            change.done.run();
+        }
+        return 0;
+    }
+
+    private void take() {
+        for (WriterTask task = queue.poll(); task != null; task = queue.poll()) {
+            taken.add(task);
+        }
+    }
+
+    /** Combines the request and the writes queued directly after it into one append and one fsync. */
+    private void gatherBatch(WriterTask.Write first) {
+        requests = new ArrayList<>();
+        batchBytes = first.sizeBytes;
+        requests.add(first.request);
+        while (batchBytes < BATCH_BYTES_MAX && taken.peek() instanceof WriterTask.Write next) {
+            taken.remove();
+            requests.add(next.request);
+            batchBytes += next.sizeBytes;
+        }
+        // Write the newest hard state first, so that a term is durable before its entries (R5). Persisting a vote
+        // earlier than necessary is harmless.
+        Optional<HardState> hardState = Optional.empty();
+        for (PersistRequest request : requests) {
+            hardState = request.hardState().isPresent() ? request.hardState() : hardState;
+        }
+        if (hardState.isPresent()) {
+            HardState toSave = hardState.get();
+            writes.add(() -> store.saveHardState(toSave));
+        }
+        if (async != asyncNow) {
+            boolean allowed = async;
+            asyncNow = allowed;
+            writes.add(() -> store.allowUnsynced(allowed));
+        }
+        List<LogEntry> entries = merge(requests);
+        if (!entries.isEmpty()) {
+            raftLog.allowDirectIo(!leader);
+            writes.add(() -> raftLog.append(entries));
+            if (!asyncNow) {
+                writes.add(raftLog::sync);
+            } else {
+                if (unsyncedBytes == 0) {
+                    nextSyncNanos = nanoClock.getAsLong() + ASYNC_SYNC_NANOS;
+                }
+                unsyncedBytes += batchBytes;
+            }
+        }
+    }
+
+    private void batchIsDurable() {
+        writableBytes.addAndGet(-batchBytes);
+        queuedBytes.addAndGet(-batchBytes);
+        // Publish the sequence before sending: a response may reach the event loop immediately and must see it.
+        persistedSequence = requests.get(requests.size() - 1).sequence();
+        for (PersistRequest request : requests) {
+            for (OutboundMessage outbound : request.sendAfterDurable()) {
+                transport.send(outbound.to(), outbound.message());
+            }
+        }
+        events.persisted();
+        requests = List.of();
+        long now = nanoClock.getAsLong();
+        if (syncIsDue(now)) {
+            sync();
+        }
+        if (now - nextSpaceCheckNanos >= 0 || writableBytes.get() < RESERVE_BYTES_MAX) {
+            disk(this::checkSpace);
+        }
+    }
+
+    /** Merges the entries of all requests, omitting those that a later request truncates. */
+    private List<LogEntry> merge(List<PersistRequest> requests) {
+        if (requests.size() == 1 && requests.get(0).truncateFrom().isEmpty()) {
+            return requests.get(0).entries();
+        }
+        List<LogEntry> merged = new ArrayList<>();
+        long lastIndex = raftLog.lastIndex();
+        for (PersistRequest request : requests) {
+            if (request.truncateFrom().isPresent()) {
+                long from = request.truncateFrom().getAsLong();
+                long prevTerm = request.prevTerm();
+                while (!merged.isEmpty() && merged.get(merged.size() - 1).index() >= from) {
+                    merged.remove(merged.size() - 1);
+                }
+                if (from <= lastIndex) {
+                    writes.add(() -> raftLog.truncateFrom(from, prevTerm));
+                    lastIndex = from - 1;
+                }
+            }
+            merged.addAll(request.entries());
+        }
+        return merged;
+    }
+
+    /**
+     * Runs the pending writes. A full disk is not fatal: the write is retried later, and voting continues (R35).
+     *
+     * @return false if the disk is still full or the writer was stopped
+     */
+    private boolean performWrites() {
+        while (!stopped) {
+            DiskAction write = writes.peek();
+            if (write == null) {
+                ioSinceNanos = 0;
+                return true;
+            }
+            try {
+                // A retry on a full disk keeps the original start time, so the write counts as stalled.
+                long begun = full ? ioSinceNanos : ioBegins();
+                write.run();
+                ioEnds(begun);
+                writes.remove();
+                if (full) {
+                    log.warn("disk has free space again, log writes resume folder={}", config.dataFolder());
+                    full = false;
+                }
+            } catch (DiskFullException e) {
+                if (deletedSpares()) {
+                    continue;
+                }
+                if (!full) {
+                    log.error(
+                            "disk full, this replica appends nothing until there is space folder={} reason={}",
+                            config.dataFolder(),
+                            e.getMessage());
+                    full = true;
+                }
+                if (finishing) {
+                    // Stopping is safe, because the unwritten entries were not acknowledged.
+                    stopped = true;
+                } else {
+                    releaseVotes();
+                }
+                return false;
+            } catch (IOException e) {
+                throw new DiskFailure("writing the store in " + config.dataFolder() + " failed", e);
+            }
+        }
+        return false;
+    }
+
+    private boolean deletedSpares() {
+        try {
+            return raftLog.deleteSpares();
+        } catch (IOException e) {
+            throw new DiskFailure("deleting files in " + config.dataFolder() + " failed", e);
+        }
+    }
+
+    /** Sends the queued vote responses while the disk is full. They need only the hard state, which is preallocated. */
+    private void releaseVotes() {
+        List<WriterTask> waiting = new ArrayList<>(taken);
+        for (WriterTask task = queue.poll(); task != null; task = queue.poll()) {
+            waiting.add(task);
+        }
+        taken.clear();
+        for (WriterTask task : waiting) {
+            taken.add(task instanceof WriterTask.Write write ? withVotesReleased(write) : task);
+        }
+    }
+
+    private WriterTask.Write withVotesReleased(WriterTask.Write write) {
+        PersistRequest request = write.request;
+        try {
+            if (request.hardState().isPresent()) {
+                store.saveHardState(request.hardState().get());
+            }
+        } catch (DiskFullException e) {
+            return write;
+        } catch (IOException e) {
+            throw new DiskFailure("writing the hard state in " + config.dataFolder() + " failed", e);
+        }
+        List<OutboundMessage> rest = new ArrayList<>();
+        for (OutboundMessage outbound : request.sendAfterDurable()) {
+            if (outbound.message() instanceof RaftMessage.VoteResponse) {
+                transport.send(outbound.to(), outbound.message());
+            } else {
+                rest.add(outbound);
+            }
+        }
+        return new WriterTask.Write(
+                new PersistRequest(
+                        request.sequence(),
+                        request.term(),
+                        Optional.empty(),
+                        request.truncateFrom(),
+                        request.prevTerm(),
+                        request.entries(),
+                        rest),
+                write.sizeBytes);
+    }
+
+    private void adopt(WriterTask.JoinGroup adopt) {
+        long begun = ioBegins();
+        try {
+            store.adopt(adopt.groupName, adopt.membership, adopt.recoveryEpoch);
+            ioEnds(begun);
+            events.adopted(adopt.membership, adopt.answer);
+        } catch (IllegalStateException | DiskFullException e) {
+            ioSinceNanos = 0;
+            adopt.answer.completeExceptionally(e);
+        } catch (IOException e) {
+            adopt.answer.completeExceptionally(e);
+            throw new DiskFailure("adopting the group failed", e);
+        }
+    }
+
+    private boolean syncIsDue(long nowNanos) {
+        return unsyncedBytes >= ASYNC_SYNC_BYTES || (unsyncedBytes > 0 && nowNanos - nextSyncNanos >= 0);
+    }
+
+    private void sync() {
+        if (unsyncedBytes > 0) {
+            unsyncedBytes = 0;
+            writes.add(raftLog::sync);
+        }
+    }
+
+    private long ioBegins() {
+        long now = nanoClock.getAsLong();
+        ioSinceNanos = now == 0 ? 1 : now;
+        return now;
+    }
+
+    private void ioEnds(long begunNanos) {
+        ioSinceNanos = 0;
+        long now = nanoClock.getAsLong();
+        slowestNanos = Math.max(slowestNanos, now - begunNanos);
+        if (slowestNanos > slowNanos && now - nextSlowLineNanos >= 0) {
+            log.warn(
+                    "slow disk: a write or fsync took longer than half an election timeout slowestMillis={} folder={}",
+                    TimeUnit.NANOSECONDS.toMillis(slowestNanos),
+                    config.dataFolder());
+            slowestNanos = 0;
+            nextSlowLineNanos = now + SLOW_LINE_NANOS;
+        } else if (slowestNanos <= slowNanos) {
+            slowestNanos = 0;
+        }
+    }
+
+    private void checkSpace() throws IOException {
+        nextSpaceCheckNanos = nanoClock.getAsLong() + SPACE_CHECK_NANOS;
+        long logBytes = raftLog.sizeBytes();
+        long free = disk.usableBytes(config.dataFolder());
+        if (free - reserveBytes < RESERVE_BYTES_MAX && raftLog.deleteSpares()) {
+            free = disk.usableBytes(config.dataFolder());
+        }
+        long writable = Math.min(maxBytes - logBytes, free - reserveBytes);
+        writableBytes.set(writable);
+        overdraftBytes = Math.min(
+                2 * config.storage().segmentBytes() + LogEntry.PAYLOAD_BYTES_MAX, free - reserveBytes - writable);
+    }
+
+    private void disk(DiskAction action) {
+        try {
+            action.run();
+        } catch (IOException e) {
+            throw new DiskFailure("the store in " + config.dataFolder() + " failed", e);
+        }
+    }
+
+    /** Fails the pending requests to join a group. Called after the writer thread has stopped. */
+    void abandon(Consumer<CompletableFuture<Void>> fail) {
+        take();
+        if (gathered != null) {
+            taken.add(gathered);
+        }
+        for (WriterTask task : taken) {
+            if (task instanceof WriterTask.JoinGroup adopt) {
+                fail.accept(adopt.answer);
+            }
+        }
+        taken.clear();
+    }
+}

@@ -1,0 +1,75 @@
+package io.argosy.raft.node;
+
+import io.argosy.raft.LogEntry;
+import io.argosy.raft.Membership;
+import io.argosy.raft.MembershipChange;
+import io.argosy.raft.RaftAdminResult;
+import io.argosy.raft.ReplicaId;
+import io.argosy.raft.core.IndexRange;
+import io.argosy.raft.core.RaftMessage;
+import io.argosy.raft.storage.SnapshotManifest;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/** An event for the replica's event loop. Events are processed in the order in which they were queued. */
+sealed interface RaftLoopEvent
+        permits RaftProposal,
+                RaftLoopEvent.MessageReceived,
+                RaftLoopEvent.PeerStateChanged,
+                RaftLoopEvent.ReadIndexRequested,
+                RaftLoopEvent.LogReadCompleted,
+                RaftLoopEvent.RareEvent {
+
+    record MessageReceived(ReplicaId from, RaftMessage message, int sizeBytes) implements RaftLoopEvent {}
+
+    record PeerStateChanged(ReplicaId peer, PeerEvent event, long session) implements RaftLoopEvent {}
+
+    enum PeerEvent {
+        RESET,
+        UNREACHABLE,
+        LOST
+    }
+
+    record ReadIndexRequested(CompletableFuture<Long> answer) implements RaftLoopEvent {}
+
+    /**
+     * The result of reading log entries for a follower.
+     *
+     * @param entries the entries, or an empty list if the read failed
+     */
+    record LogReadCompleted(ReplicaId peer, long session, List<LogEntry> entries) implements RaftLoopEvent {}
+
+    /** An infrequent event. */
+    sealed interface RareEvent extends RaftLoopEvent {}
+
+    record Adopted(Membership membership, CompletableFuture<Void> answer) implements RareEvent {}
+
+    record Trimmed() implements RareEvent {}
+
+    record DamageFound() implements RareEvent {}
+
+    /** The first of these entries is corrupt locally and trimmed on the peers, so its segment cannot be repaired. */
+    record Unrepairable(IndexRange entries) implements RareEvent {}
+
+    /** A snapshot has been fetched and verified. */
+    record SnapshotComplete(SnapshotManifest manifest) implements RareEvent {}
+
+    /** The state machine has restored the snapshot. */
+    record StateRestored(SnapshotManifest manifest, boolean keepsLog) implements RareEvent {}
+
+    /** The snapshot is installed: the log now starts after it, or was kept unchanged. */
+    record SnapshotTakenOver(SnapshotManifest manifest, boolean keepsLog) implements RareEvent {}
+
+    /** A segment with corrupt or missing entries has been replaced. */
+    record LogRepaired() implements RareEvent {}
+
+    record Change(MembershipChange change, CompletableFuture<RaftAdminResult> answer) implements RareEvent {}
+
+    /** A dry run of a membership change. */
+    record Judge(MembershipChange change, CompletableFuture<RaftAdminResult> answer) implements RareEvent {}
+
+    record Transfer(Optional<ReplicaId> to, CompletableFuture<RaftAdminResult> answer) implements RareEvent {}
+
+    record Close() implements RareEvent {}
+}

@@ -1,0 +1,1210 @@
+package io.argosy.raft.node;
+
+import io.argosy.raft.EntryType;
+import io.argosy.raft.LogEntry;
+import io.argosy.raft.Membership;
+import io.argosy.raft.ProposeResult;
+import io.argosy.raft.RaftAdminResult;
+import io.argosy.raft.RaftConfig;
+import io.argosy.raft.RaftMember;
+import io.argosy.raft.RaftNode.AdminOperations;
+import io.argosy.raft.RaftNode.LogReader;
+import io.argosy.raft.RaftNode.NotLeaderException;
+import io.argosy.raft.RaftRole;
+import io.argosy.raft.RaftStatus;
+import io.argosy.raft.ReplicaId;
+import io.argosy.raft.RoleChange;
+import io.argosy.raft.ScrubStatus;
+import io.argosy.raft.StateMachine;
+import io.argosy.raft.core.HardState;
+import io.argosy.raft.core.IndexRange;
+import io.argosy.raft.core.LogEnd;
+import io.argosy.raft.core.LostEntryRange;
+import io.argosy.raft.core.RaftCore;
+import io.argosy.raft.core.RaftCoreConfig;
+import io.argosy.raft.core.RaftMessage;
+import io.argosy.raft.core.RaftOutput;
+import io.argosy.raft.core.RaftOutput.OutboundMessage;
+import io.argosy.raft.core.RaftOutput.PersistRequest;
+import io.argosy.raft.core.RestoredRaftState;
+import io.argosy.raft.core.RestoredRaftState.IndexedMembership;
+import io.argosy.raft.storage.Disk;
+import io.argosy.raft.storage.RaftLog;
+import io.argosy.raft.storage.ReplicaStore;
+import io.argosy.raft.storage.SnapshotManifest;
+import io.argosy.raft.transport.BulkTransfer;
+import io.argosy.raft.transport.PeerTransport;
+import io.argosy.raft.transport.PeerTransport.PeerListener;
+import io.argosy.raft.transport.PeerTransport.StoreDescription;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Queue;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import org.jctools.queues.MpscUnboundedArrayQueue;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A replica's event loop and its workers, without any threads. Each iteration feeds the queued inputs to the
+ * {@link RaftCore}, takes the effects once, and passes them to the log writer, the transport and the applier. The
+ * workers report progress through increasing counters, so completions cannot be lost or pile up.
+ *
+ * <p>{@link RaftServer} runs the replica on threads. The simulator steps it, the {@link #writer} and the
+ * {@link #applier} in virtual time.
+ *
+ * <p>The inbox limits proposals and messages by count and size. Beyond those limits, a proposal is rejected as busy and
+ * a message is dropped, which Raft tolerates. All other inputs are rare.
+ */
+final class ReplicaEventLoop implements SteppedWorker {
+
+    private static final Logger log = LoggerFactory.getLogger(ReplicaEventLoop.class);
+
+    static final String LOOP = "loop";
+
+    private static final int INBOX_PROPOSALS_MAX = 1 << 16;
+    private static final int INBOX_MESSAGES_MAX = 1 << 16;
+    private static final int TURN_INPUTS_MAX = 4096;
+    private static final int MESSAGE_OVERHEAD_BYTES = 64;
+    private static final long SYNC_LOOK_MILLIS = 100;
+
+    private final RaftConfig config;
+    private final ReplicaStore store;
+    private final StateMachine stateMachine;
+    private final PeerTransport transport;
+    private final RaftEnvironment surroundings;
+    private final long tickNanos;
+    private final long restNanosMax;
+    private final long electionMinNanos;
+
+    private final RaftCore core;
+    private final LogTailCache tail;
+    private final EntryAgeTracker recent;
+    private final RaftLogWriter writer;
+    private final LogApplier applier;
+    private final Executor readers;
+    private final CommittedLogReader reads;
+    private final GroupBootstrapper bootstrapper;
+    private final BulkTransferWorker bulk;
+    private final WakeupSignal wake;
+    private final PendingAdminRequests requests;
+    private final RaftAdminOperations operators;
+
+    // The inbox.
+    private final Queue<RaftLoopEvent> inbox = new MpscUnboundedArrayQueue<>(1024);
+    private final AtomicInteger inboxProposals = new AtomicInteger();
+    private final AtomicLong inboxProposalBytes = new AtomicLong();
+    private final AtomicInteger inboxMessages = new AtomicInteger();
+    private final AtomicLong inboxMessageBytes = new AtomicLong();
+    private final long inboxMessageBytesMax;
+
+    // State owned by the event loop.
+    private final Map<Long, CompletableFuture<Long>> waitingReads = new HashMap<>();
+    private final RaftEventHistory inputs = new RaftEventHistory();
+    private final DiagnosticBundleWriter evidence;
+    private long lastReadContext;
+    private long persistedSequence;
+    private long appliedIndex;
+    private long nextTickNanos;
+    private boolean leaving;
+    private boolean flushDiffers;
+    /** The last entry that this replica may have acknowledged and no longer has. */
+    private LogEnd reached;
+
+    /** Whether the state is lost, so that nothing is applied until a snapshot has replaced it. */
+    private volatile boolean stateLost;
+    /** A fetched snapshot whose installation waits for a hard state write. */
+    private Optional<SnapshotManifest> undecided = Optional.empty();
+    /** Whether the log on disk is trimmed further than the core knows. */
+    private boolean trimAhead;
+
+    private volatile CoreSnapshot view;
+    private volatile Optional<Membership> membership;
+    private volatile boolean voter;
+    private volatile boolean rejecting;
+    private volatile OptionalLong drainedUntilNanos = OptionalLong.empty();
+    private volatile boolean closing;
+    private volatile boolean loopEnded;
+    private volatile Optional<String> failure = Optional.empty();
+    private final AtomicBoolean failed = new AtomicBoolean();
+    private final AtomicLong trimmedTo = new AtomicLong();
+
+    /** An immutable copy of the core's state, which the event loop publishes for other threads. */
+    private record CoreSnapshot(
+            RaftRole role,
+            long term,
+            Optional<ReplicaId> leader,
+            long lastIndex,
+            long durableIndex,
+            long commitIndex,
+            Optional<ReplicaId> handingOverTo,
+            List<RaftStatus.PeerStatus> peers) {}
+
+    /**
+     * The wakeup signals of the workers, and the reader pool.
+     *
+     * @param readers the executor for disk reads, which may reject tasks
+     */
+    record WorkerSignals(
+            WakeupSignal loop, WakeupSignal writer, WakeupSignal applier, WakeupSignal bulk, Executor readers) {}
+
+    /**
+     * Restores the replica from its store.
+     *
+     * @param disk the disk that contains the store
+     * @param transport a transport that is not started yet
+     */
+    ReplicaEventLoop(
+            RaftConfig config,
+            Disk disk,
+            ReplicaStore store,
+            StateMachine stateMachine,
+            PeerTransport transport,
+            RaftEnvironment surroundings,
+            WorkerSignals lanes)
+            throws IOException {
+        this.wake = lanes.loop();
+        this.readers = lanes.readers();
+        this.config = config;
+        this.evidence = new DiagnosticBundleWriter(disk, config);
+        this.store = store;
+        this.stateMachine = stateMachine;
+        this.transport = transport;
+        this.surroundings = surroundings;
+        RaftConfig.ElectionTiming timing = config.timing();
+        RaftConfig.ReplicationLimits limits = config.limits();
+        this.tickNanos = timing.tick().toNanos();
+        // Stay well below the gap that the core would treat as a process pause.
+        this.restNanosMax =
+                Math.min(2 * timing.heartbeat().toNanos(), timing.electionMin().toNanos() / 4);
+        this.electionMinNanos = timing.electionMin().toNanos();
+        this.inboxMessageBytesMax = 4L
+                * (limits.windowBytes() + (long) limits.batchBytesMax())
+                * config.peers().size();
+        finishInstallation();
+        long durablyApplied = stateMachine.durableAppliedIndex();
+        // The log was trimmed because the state covered the trimmed entries; without that state only a snapshot can
+        // replace them.
+        this.stateLost = durablyApplied < store.log().firstIndex() - 1;
+        RestoredRaftState restored =
+                store.restored(Math.max(durablyApplied, store.log().firstIndex() - 1));
+        this.reached = restored.hardState().reached();
+        this.membership = restored.membership().map(IndexedMembership::membership);
+        this.voter = membership.filter(this::isVoterIn).isPresent();
+        long now = surroundings.nanoClock().getAsLong();
+        this.core = new RaftCore(
+                new RaftCoreConfig(
+                        config.self(),
+                        store.storeUuid(),
+                        timing.heartbeat().toNanos(),
+                        timing.electionMin().toNanos(),
+                        timing.electionMax().toNanos(),
+                        limits.batchBytesMax(),
+                        limits.windowBytes(),
+                        limits.uncommittedBytesMax(),
+                        // The core's cache can be small, because the tail cache has the same entries and serves older
+                        // reads.
+                        Math.min(limits.tailCacheBytes(), limits.windowBytes())),
+                restored,
+                surroundings.random(),
+                now);
+        this.nextTickNanos = now + tickNanos;
+        this.appliedIndex = durablyApplied;
+        this.tail = new LogTailCache(limits.tailCacheBytes());
+        this.recent = new EntryAgeTracker(now);
+        this.applier =
+                new LogApplier(stateMachine, durablyApplied, tail, store.log(), this::damageFound, lanes.applier());
+        this.writer = new RaftLogWriter(
+                config, disk, store, transport, surroundings.nanoClock(), new WriterCallbacks(), lanes.writer());
+        membership.ifPresent(this::followFlush);
+        if (restored.hardState().reached().isUnknown()) {
+            log.warn(
+                    "this machine restarted with unsynced entries: the replica will not vote until a leader"
+                            + " has resent them. If this happened to a majority of replicas, no leader can be elected:"
+                            + " run 'argosy raft recover' replica={} term={} lastIndex={}",
+                    config.self(),
+                    restored.hardState().term(),
+                    restored.lastIndex());
+        }
+        this.reads = new CommittedLogReader(tail, store.log(), readers, applier::targetIndex, this::damageFound);
+        this.bootstrapper = new GroupBootstrapper(
+                config, transport, surroundings.uuids(), this::describe, (group, members) -> adopt(group, members, 0));
+        this.requests = new PendingAdminRequests(core, 2 * timing.electionMax().toNanos());
+        this.operators = new RaftAdminOperations(config, store, transport, this::status, this::enqueue);
+        this.bulk = new BulkTransferWorker(
+                store,
+                stateMachine,
+                transport,
+                surroundings.nanoClock(),
+                new PeerLogServer(store.log(), applier::targetIndex, this::damageFound),
+                limits.catchupBytesPerSecond(),
+                config.storage().scrub(),
+                manifest -> enqueue(new RaftLoopEvent.SnapshotComplete(manifest)),
+                new FetcherCallbacks(),
+                this::damageFound,
+                lanes.bulk());
+        this.view = captureView();
+        core.damaged(damagedRanges());
+        reportLogRange();
+        if (stateLost) {
+            log.error(
+                    "the state is lost, it ends at entry {} and the log begins at {}: waiting for a snapshot from the"
+                            + " leader replica={}",
+                    durablyApplied,
+                    store.log().firstIndex(),
+                    config.self());
+            core.needSnapshot(store.log().firstIndex() - 1);
+        }
+    }
+
+    /** Reports to the core the index from which the local log has no trimmed or corrupt entries (D2). */
+    private void reportLogRange() {
+        long completeFrom = store.log().firstIndex();
+        for (RaftStatus.CorruptRange damage : store.log().damage()) {
+            completeFrom = Math.max(completeFrom, damage.toIndex() + 1);
+        }
+        core.setLogRange(completeFrom, stateMachine.neededFromIndex());
+    }
+
+    private List<LostEntryRange> damagedRanges() {
+        RaftLog disk = store.log();
+        return disk.damage().stream()
+                .sorted(Comparator.comparingLong(RaftStatus.CorruptRange::fromIndex))
+                .map(damage -> new LostEntryRange(
+                        damage.fromIndex(),
+                        damage.toIndex(),
+                        disk.termKnown(damage.fromIndex()) && disk.termKnown(damage.toIndex()),
+                        disk.isDoubtful(damage.fromIndex()) && disk.isDoubtful(damage.toIndex())))
+                .toList();
+    }
+
+    /** Gives the {@link MissingLogFetcher} access to this replica. */
+    private final class FetcherCallbacks implements MissingLogFetcher.ReplicaCallbacks {
+        @Override
+        public List<ReplicaId> peers() {
+            Optional<ReplicaId> leader = view.leader();
+            return membership.stream()
+                    .flatMap(group -> group.members().stream())
+                    .map(RaftMember::id)
+                    .filter(id -> !id.equals(config.self()))
+                    .sorted(Comparator.comparing(
+                                    (ReplicaId id) -> leader.filter(id::equals).isEmpty())
+                            .thenComparing(Comparator.naturalOrder()))
+                    .toList();
+        }
+
+        @Override
+        public long committedIndex() {
+            return applier.targetIndex();
+        }
+
+        @Override
+        public long neededFromIndex() {
+            return stateLost ? Long.MAX_VALUE : stateMachine.neededFromIndex();
+        }
+
+        @Override
+        public void change(RaftLogWriter.DiskAction action, Runnable done) {
+            writer.change(action, () -> bulk.post(done::run));
+        }
+
+        @Override
+        public void unrepairable(IndexRange entries) {
+            enqueue(new RaftLoopEvent.Unrepairable(entries));
+        }
+
+        @Override
+        public void repaired() {
+            enqueue(new RaftLoopEvent.LogRepaired());
+        }
+
+        @Override
+        public long droppableIndex() {
+            return ReplicaEventLoop.this.droppableIndex();
+        }
+
+        @Override
+        public void trimmed() {
+            enqueue(new RaftLoopEvent.Trimmed());
+        }
+    }
+
+    /** Completes a snapshot installation that a crash interrupted. The store has already adjusted the log. */
+    private void finishInstallation() throws IOException {
+        if (store.publishedSnapshot().isPresent()) {
+            stateMachine.restore(store.snapshotDirectory());
+            store.discardSnapshot();
+            log.info(
+                    "finished installing a snapshot index={}",
+                    store.publishedSnapshot().get().index());
+        }
+    }
+
+    /** Starts the transport. The workers may be stepped after this call. */
+    void begin() {
+        transport.start(new TransportListener());
+        bulk.checkLog();
+        membership.ifPresent(transport::joinGroup);
+        if (membership.isEmpty()) {
+            log.info(
+                    "store is empty and belongs to no group: it waits to be bootstrapped or added"
+                            + " replica={} group={} store={}",
+                    config.self(),
+                    config.groupName(),
+                    store.storeUuid());
+        } else if (!voter) {
+            log.warn(
+                    "store is not a voter of its group: it waits to be added replica={} store={} membership={}",
+                    config.self(),
+                    store.storeUuid(),
+                    membership.get());
+        }
+    }
+
+    /** Returns the core, which only the thread that runs the event loop may use. */
+    RaftCore core() {
+        return core;
+    }
+
+    RaftLogWriter writer() {
+        return writer;
+    }
+
+    BulkTransferWorker bulk() {
+        return bulk;
+    }
+
+    LogApplier applier() {
+        return applier;
+    }
+
+    // ------------------------------------------------------------------------------------------------ any thread
+
+    void propose(ByteBuffer payload, int payloadCrc, Consumer<ProposeResult> listener) {
+        int bytes = payload.remaining();
+        if (bytes > LogEntry.PAYLOAD_BYTES_MAX) {
+            throw new IllegalArgumentException(
+                    "payload of " + bytes + " bytes, at most " + LogEntry.PAYLOAD_BYTES_MAX + " are allowed");
+        }
+        CoreSnapshot seen = view;
+        if (closing || failed.get() || seen.role() != RaftRole.LEADER) {
+            listener.accept(new ProposeResult.NotLeader(seen.leader().filter(l -> !l.equals(config.self()))));
+            return;
+        }
+        Optional<String> full = stateMachine.hasSpace()
+                ? writer.rejection(
+                        LogEntry.HEADER_BYTES + bytes + inboxProposalBytes.get(), stateMachine.freesSpace(payload))
+                : Optional.of("disk full: the state cannot be written");
+        if (full.isPresent()) {
+            listener.accept(new ProposeResult.Busy(full.get()));
+            return;
+        }
+        if (inboxProposals.get() >= INBOX_PROPOSALS_MAX
+                || inboxProposalBytes.get() > config.limits().uncommittedBytesMax()) {
+            listener.accept(new ProposeResult.Busy("too many proposals are queued for the Raft loop"));
+            return;
+        }
+        inboxProposals.incrementAndGet();
+        inboxProposalBytes.addAndGet(bytes);
+        enqueue(new RaftProposal(payload, payloadCrc, listener));
+    }
+
+    void setRejectsWrites(boolean refuses) {
+        rejecting = refuses;
+    }
+
+    void drain(long forNanos) {
+        drainedUntilNanos = OptionalLong.of(surroundings.nanoClock().getAsLong() + forNanos);
+    }
+
+    /** Returns the remaining time for which this replica avoids leadership, or 0. */
+    long drainedNanos(long nowNanos) {
+        return Math.max(0, drainedUntilNanos.orElse(nowNanos) - nowNanos);
+    }
+
+    CompletableFuture<Long> readIndex() {
+        CompletableFuture<Long> answer = new CompletableFuture<>();
+        enqueue(new RaftLoopEvent.ReadIndexRequested(answer));
+        return answer;
+    }
+
+    RaftStatus status() {
+        CoreSnapshot seen = view;
+        Optional<Membership> group = membership;
+        return new RaftStatus(
+                config.self(),
+                store.storeUuid(),
+                group.map(Membership::groupUuid),
+                group,
+                !voter,
+                seen.role(),
+                seen.term(),
+                seen.leader(),
+                seen.handingOverTo(),
+                store.log().firstIndex(),
+                seen.lastIndex(),
+                seen.durableIndex(),
+                seen.commitIndex(),
+                applier.appliedIndex(),
+                store.log().sizeBytes(),
+                store.log().spareBytes(),
+                seen.peers(),
+                store.log().damage(),
+                writer.oldestPendingNanos(surroundings.nanoClock().getAsLong()) > electionMinNanos,
+                isOutOfSpace(),
+                isBackfilling(),
+                bulk.progress(),
+                failure);
+    }
+
+    void scrub(long bytesPerSecond) {
+        bulk.scrub(bytesPerSecond);
+    }
+
+    ScrubStatus scrubStatus() {
+        return bulk.scrubStatus();
+    }
+
+    CompletableFuture<UUID> bootstrap() {
+        return bootstrapper.bootstrap();
+    }
+
+    AdminOperations operations() {
+        return operators;
+    }
+
+    LogReader log() {
+        return reads;
+    }
+
+    /** Returns whether there is no space for new entries, in the log or according to the application (R35). */
+    private boolean isOutOfSpace() {
+        return writer.isFull() || rejecting || !stateMachine.hasSpace();
+    }
+
+    /** Returns whether the log lacks older entries that the state still refers to (D2). */
+    private boolean isBackfilling() {
+        return membership.isPresent() && store.log().firstIndex() > Math.max(1, stateMachine.neededFromIndex());
+    }
+
+    /**
+     * Trims the log, but never beyond the durable state, which replaces the trimmed entries (D11), or beyond a snapshot
+     * that a peer is reading, because that peer needs the following entries.
+     */
+    void trim(long upToIndex) {
+        long bounded = Math.min(upToIndex, droppableIndex());
+        if (bounded > trimmedTo.get()) {
+            trimmedTo.accumulateAndGet(bounded, Math::max);
+            writer.trim(bounded);
+        }
+    }
+
+    private long droppableIndex() {
+        return Math.min(stateMachine.durableAppliedIndex(), bulk.pinnedIndex());
+    }
+
+    private void enqueue(RaftLoopEvent input) {
+        inbox.add(input);
+        wake.raise();
+        if (loopEnded) {
+            drainAfterEnd();
+        }
+    }
+
+    /** Notifies the event loop that a disk read may have found corruption. */
+    void damageFound() {
+        enqueue(new RaftLoopEvent.DamageFound());
+    }
+
+    private StoreDescription describe() {
+        return new StoreDescription(new RaftMember(config.self(), store.storeUuid()), membership);
+    }
+
+    private CompletableFuture<Void> adopt(String groupName, Membership adopted, long recoveryEpoch) {
+        CompletableFuture<Void> answer = new CompletableFuture<>();
+        if (!groupName.equals(config.groupName())) {
+            answer.completeExceptionally(new IllegalStateException("replica " + config.self()
+                    + " is configured for group " + config.groupName() + ", not " + groupName));
+        } else if (adopted.hasOtherStore(config.self(), store.storeUuid())) {
+            answer.completeExceptionally(new IllegalStateException("replica " + config.self() + " is store "
+                    + store.storeUuid() + ", and its id belongs to another store in " + adopted));
+        } else {
+            writer.adopt(groupName, adopted, recoveryEpoch, answer);
+        }
+        return answer;
+    }
+
+    private final class TransportListener implements PeerListener {
+        @Override
+        public void received(ReplicaId from, RaftMessage message) {
+            int bytes = MESSAGE_OVERHEAD_BYTES;
+            if (message instanceof RaftMessage.AppendRequest append) {
+                for (LogEntry entry : append.entries()) {
+                    bytes += entry.frameBytes();
+                }
+            }
+            if (inboxMessages.get() >= INBOX_MESSAGES_MAX || inboxMessageBytes.get() > inboxMessageBytesMax) {
+                log.debug("inbox is full, dropped a message from={}", from);
+                return;
+            }
+            inboxMessages.incrementAndGet();
+            inboxMessageBytes.addAndGet(bytes);
+            enqueue(new RaftLoopEvent.MessageReceived(from, message, bytes));
+        }
+
+        @Override
+        public void peerReset(ReplicaId peer, long session) {
+            enqueue(new RaftLoopEvent.PeerStateChanged(peer, RaftLoopEvent.PeerEvent.RESET, session));
+        }
+
+        @Override
+        public void peerUnreachable(ReplicaId peer) {
+            enqueue(new RaftLoopEvent.PeerStateChanged(peer, RaftLoopEvent.PeerEvent.UNREACHABLE, 0));
+        }
+
+        @Override
+        public void peerLost(ReplicaId peer) {
+            enqueue(new RaftLoopEvent.PeerStateChanged(peer, RaftLoopEvent.PeerEvent.LOST, 0));
+        }
+
+        @Override
+        public CompletableFuture<BulkTransfer.Response> bulk(ReplicaId from, BulkTransfer.Request request) {
+            return bulk.serve(from, request);
+        }
+
+        @Override
+        public StoreDescription describeStore() {
+            return describe();
+        }
+
+        @Override
+        public CompletableFuture<Void> adoptGroup(String groupName, Membership adopted) {
+            return adopt(groupName, adopted, 0);
+        }
+
+        @Override
+        public CompletableFuture<Void> adoptGroup(String groupName, Membership adopted, long recoveryEpoch) {
+            return adopt(groupName, adopted, recoveryEpoch);
+        }
+    }
+
+    private final class WriterCallbacks implements RaftLogWriter.WriterListener {
+        @Override
+        public void persisted() {
+            wake.raise();
+        }
+
+        @Override
+        public void adopted(Membership adopted, CompletableFuture<Void> answer) {
+            enqueue(new RaftLoopEvent.Adopted(adopted, answer));
+        }
+
+        @Override
+        public void trimmed() {
+            enqueue(new RaftLoopEvent.Trimmed());
+        }
+    }
+
+    // ----------------------------------------------------------------------------------------------- loop thread
+
+    @Override
+    public boolean hasWork() {
+        return !inbox.isEmpty() || writer.persistedSequence() != persistedSequence || failed.get();
+    }
+
+    /** Runs one iteration of the event loop. */
+    @Override
+    public long step() {
+        if (leaving || failed.get()) {
+            loopEnded = true;
+            drainAfterEnd();
+            return ENDED;
+        }
+        long now = surroundings.nanoClock().getAsLong();
+        takeCompletions(now);
+        int taken = 0;
+        for (RaftLoopEvent input = inbox.poll(); input != null; input = inbox.poll()) {
+            // Take completions before each input, because a peer's response may arrive before our own write completion.
+            takeCompletions(now);
+            inputs.input(input, now);
+            step(input, now);
+            if (++taken == TURN_INPUTS_MAX) {
+                break;
+            }
+        }
+        boolean ticked = now - nextTickNanos >= 0;
+        if (ticked) {
+            reportLogRange();
+            core.tick(now);
+            core.diskHealth(writer.oldestPendingNanos(now), now);
+            core.diskFull(isOutOfSpace() || transport.hasWrongClock() || drainedNanos(now) > 0);
+            evictOldEntries(now);
+            nextTickNanos = now + tickNanos;
+        }
+        if (core.hasEffects()) {
+            perform(core.takeEffects());
+        }
+        requests.review(now);
+        if (ticked) {
+            view = captureView();
+        }
+        return leaving || core.hasEffects()
+                ? 0
+                : Math.max(0, nextTickNanos - surroundings.nanoClock().getAsLong());
+    }
+
+    /** Returns how long ticks may be skipped because no timer is due. */
+    @Override
+    public long idleNanos() {
+        return Math.min(core.idleNanos(), restNanosMax);
+    }
+
+    private void evictOldEntries(long now) {
+        long old = Math.min(recent.oldUpTo(core.lastIndex(), now), core.durableIndex());
+        tail.dropUpTo(old);
+        core.evictUpTo(old);
+    }
+
+    private void takeCompletions(long now) {
+        long persisted = writer.persistedSequence();
+        if (persisted != persistedSequence) {
+            persistedSequence = persisted;
+            inputs.persisted(persisted, now);
+            core.persisted(persisted);
+            undecided.ifPresent(this::decideOn);
+        }
+        long applied = applier.appliedIndex();
+        // During a snapshot installation, the applier is ahead of the core.
+        if (applied != appliedIndex && !core.installing()) {
+            appliedIndex = applied;
+            inputs.applied(applied, now);
+            core.applied(applied);
+            for (var window = applier.takeWindow(); window.isPresent(); window = applier.takeWindow()) {
+                core.windowApplied(window.get().endIndex(), window.get().hash());
+            }
+        }
+        if (trimAhead) {
+            followTrim();
+        }
+    }
+
+    private void step(RaftLoopEvent input, long now) {
+        if (input instanceof RaftProposal proposal) {
+            inboxProposals.decrementAndGet();
+            inboxProposalBytes.addAndGet(-proposal.sizeBytes);
+            propose(proposal);
+        } else if (input instanceof RaftLoopEvent.MessageReceived received) {
+            inboxMessages.decrementAndGet();
+            inboxMessageBytes.addAndGet(-received.sizeBytes());
+            core.receive(received.from(), received.message(), now);
+        } else if (input instanceof RaftLoopEvent.ReadIndexRequested read) {
+            long context = ++lastReadContext;
+            waitingReads.put(context, read.answer());
+            core.requestRead(context);
+        } else if (input instanceof RaftLoopEvent.PeerStateChanged peer) {
+            switch (peer.event()) {
+                case RESET -> core.peerReset(peer.peer(), peer.session());
+                case UNREACHABLE -> core.peerUnreachable(peer.peer());
+                case LOST -> core.peerLost(peer.peer(), now);
+            }
+        } else if (input instanceof RaftLoopEvent.LogReadCompleted read) {
+            core.logRead(read.peer(), read.session(), read.entries());
+        } else if (input instanceof RaftLoopEvent.RareEvent other) {
+            stepOther(other, now);
+        } else {
+            throw new AssertionError(input);
+        }
+    }
+
+    private void propose(RaftProposal proposal) {
+        RaftCore.ProposalDecision proposed = core.propose(EntryType.COMMAND, proposal.payload, proposal.payloadCrc);
+        if (proposed instanceof RaftCore.ProposalDecision.Accepted accepted) {
+            proposal.index = accepted.index();
+            proposal.term = accepted.term();
+            applier.await(proposal);
+        } else if (proposed instanceof RaftCore.ProposalDecision.NotLeader notLeader) {
+            proposal.listener.accept(new ProposeResult.NotLeader(notLeader.leader()));
+        } else if (proposed instanceof RaftCore.ProposalDecision.Busy busy) {
+            proposal.listener.accept(new ProposeResult.Busy(busy.reason()));
+        } else {
+            throw new AssertionError(proposed);
+        }
+    }
+
+    private void stepOther(RaftLoopEvent.RareEvent input, long now) {
+        if (input instanceof RaftLoopEvent.Adopted adopted) {
+            if (membership.isEmpty()) {
+                core.adopted(adopted.membership(), now);
+                followFlush(adopted.membership());
+                reconfigured(adopted.membership());
+                log.info(
+                        "adopted into a group replica={} group={} membership={}",
+                        config.self(),
+                        config.groupName(),
+                        adopted.membership());
+            }
+            adopted.answer().complete(null);
+        } else if (input instanceof RaftLoopEvent.Trimmed) {
+            followTrim();
+            followLog();
+        } else if (input instanceof RaftLoopEvent.DamageFound) {
+            if (!store.log().damage().isEmpty()) {
+                // The log has already logged each corrupt range separately.
+                log.error(
+                        "entries are corrupt on this disk: they are not served, and this replica cannot be the"
+                                + " leader until it has fetched them from other replicas; no action is needed replica={} places={}",
+                        config.self(),
+                        store.log().damage().size());
+            }
+            followLog();
+            bulk.checkLog();
+        } else if (input instanceof RaftLoopEvent.LogRepaired) {
+            core.prepended(store.log().firstIndex(), store.log().terms());
+            followLog();
+            if (store.log().damage().isEmpty()) {
+                log.info(
+                        "the log is complete replica={} firstIndex={}",
+                        config.self(),
+                        store.log().firstIndex());
+            }
+        } else if (input instanceof RaftLoopEvent.Unrepairable found) {
+            needSnapshotPast(found.entries());
+        } else if (input instanceof RaftLoopEvent.SnapshotComplete complete) {
+            decideOn(complete.manifest());
+        } else if (input instanceof RaftLoopEvent.StateRestored restored) {
+            // The core stopped accepting entries in an earlier iteration, so its writes are ahead of this task in the
+            // queue.
+            SnapshotManifest manifest = restored.manifest();
+            writer.change(
+                    () -> {
+                        if (restored.keepsLog()) {
+                            store.keepLog(manifest);
+                        } else {
+                            store.resetLog(manifest);
+                        }
+                        store.discardSnapshot();
+                    },
+                    () -> enqueue(new RaftLoopEvent.SnapshotTakenOver(manifest, restored.keepsLog())));
+        } else if (input instanceof RaftLoopEvent.SnapshotTakenOver taken) {
+            installed(taken.manifest(), taken.keepsLog());
+        } else if (input instanceof RaftLoopEvent.Change change) {
+            requests.begun(core.changeMembership(change.change(), now), change.answer(), now);
+        } else if (input instanceof RaftLoopEvent.Judge asked) {
+            requests.begun(core.validate(asked.change(), now), asked.answer(), now);
+        } else if (input instanceof RaftLoopEvent.Transfer asked) {
+            requests.begun(core.transferLeadership(asked.to(), now), asked.answer(), now);
+        } else if (input instanceof RaftLoopEvent.Close) {
+            core.resign();
+            leaving = true;
+        } else {
+            throw new AssertionError(input);
+        }
+    }
+
+    /** Reports a trim to the core, or defers it if the log is trimmed beyond the applied index that the core knows. */
+    private void followTrim() {
+        long first = store.log().firstIndex();
+        trimAhead = core.installing() || first > appliedIndex + 1;
+        if (!trimAhead) {
+            core.trimmed(first);
+        }
+    }
+
+    /**
+     * Reports corruption and repairs to the core. The lost ranges are read first, so an entry repaired concurrently
+     * still counts as lost until its term and membership are known.
+     */
+    private void followLog() {
+        List<LostEntryRange> lost = damagedRanges();
+        core.repaired(store.log().terms(), store.log().configs());
+        core.damaged(lost);
+        reportLogRange();
+    }
+
+    /**
+     * Requests a snapshot if an unrepairable entry blocks the applier. A corrupt entry that is already applied does not
+     * block it, but a later one in the same segment may.
+     */
+    private void needSnapshotPast(IndexRange entries) {
+        long appliedHere = applier.appliedIndex();
+        OptionalLong blocking = store.log().damage().stream()
+                .filter(damage -> damage.toIndex() > appliedHere && damage.toIndex() >= entries.from())
+                .mapToLong(damage -> Math.max(Math.max(damage.fromIndex(), appliedHere + 1), entries.from()))
+                .min();
+        if (blocking.isPresent()
+                && blocking.getAsLong() <= entries.to()
+                && (blocking.getAsLong() == entries.from() || blocking.getAsLong() <= applier.targetIndex())) {
+            log.warn(
+                    "cannot apply a corrupt entry that the other replicas have trimmed: waiting for a snapshot"
+                            + " index={} replica={}",
+                    blocking.getAsLong(),
+                    config.self());
+            core.needSnapshot(blocking.getAsLong());
+        }
+    }
+
+    private void decideOn(SnapshotManifest manifest) {
+        RaftCore.SnapshotAction install = core.beginInstall(manifest.index(), manifest.term());
+        undecided = install == RaftCore.SnapshotAction.NOT_YET ? Optional.of(manifest) : Optional.empty();
+        if (undecided.isPresent()) {
+            return;
+        }
+        if (install == RaftCore.SnapshotAction.NO) {
+            log.info("a snapshot is no longer needed index={}", manifest.index());
+            bulk.discardSnapshot();
+            return;
+        }
+        log.info("installing a snapshot index={} term={} install={}", manifest.index(), manifest.term(), install);
+        boolean keepsLog = install == RaftCore.SnapshotAction.STATE_ONLY;
+        bulk.publish(
+                keepsLog,
+                () -> applier.restore(
+                        store.snapshotDirectory(),
+                        manifest.index(),
+                        () -> enqueue(new RaftLoopEvent.StateRestored(manifest, keepsLog))));
+    }
+
+    private void installed(SnapshotManifest manifest, boolean keepsLog) {
+        stateLost = false;
+        if (keepsLog) {
+            core.installedState(manifest.index());
+            followLog();
+        } else {
+            tail.resetAfter(manifest.index());
+            core.installed(manifest.index(), manifest.term(), manifest.config());
+        }
+        applier.applyUpTo(manifest.index(), true);
+        reportLogRange();
+        appliedIndex = manifest.index();
+        bulk.snapshotInstalled();
+        view = captureView();
+        log.info(
+                "a snapshot is installed, the log continues after it index={} term={} replica={}",
+                manifest.index(),
+                manifest.term(),
+                config.self());
+    }
+
+    /** Executes the core's effects. Safety depends on the order; see {@link RaftOutput}. */
+    private void perform(RaftOutput effects) {
+        // Switch the flush mode first, so that the entry that ends asynchronous flush is itself fsynced.
+        effects.membership().ifPresent(config -> followFlush(config.membership()));
+        if (effects.persist().isPresent()) {
+            PersistRequest persist = effects.persist().get();
+            if (persist.truncateFrom().isPresent()) {
+                tail.truncateFrom(persist.truncateFrom().getAsLong());
+            }
+            tail.add(persist.entries(), core.durableIndex());
+            persist.hardState().ifPresent(this::logLoss);
+            writer.setLeader(core.role() == RaftRole.LEADER);
+            writer.persist(persist);
+        }
+        for (OutboundMessage outbound : effects.sendNow()) {
+            transport.send(outbound.to(), outbound.message());
+        }
+        if (!stateLost) {
+            applier.applyUpTo(effects.commitIndex(), core.role() == RaftRole.LEADER);
+        }
+        for (RaftOutput.ReadReady ready : effects.readsReady()) {
+            CompletableFuture<Long> answer = waitingReads.remove(ready.context());
+            if (answer != null) {
+                applier.await(ready.index(), answer);
+            }
+        }
+        for (long context : effects.readsFailed()) {
+            CompletableFuture<Long> answer = waitingReads.remove(context);
+            if (answer != null) {
+                answer.completeExceptionally(notLeading());
+            }
+        }
+        effects.membership().ifPresent(config -> reconfigured(config.membership()));
+        effects.roleChange().ifPresent(this::announce);
+        for (RaftOutput.LogRead read : effects.logReads()) {
+            serve(read);
+        }
+        effects.fetchSnapshot().ifPresent(bulk::fetchSnapshot);
+    }
+
+    private void logLoss(HardState next) {
+        if (!next.reached().equals(LogEnd.NONE) && !next.reached().equals(reached)) {
+            log.error(
+                    "entries that this replica may have acknowledged are missing: its disk lost them, or its"
+                            + " data directory was restored from an older copy. It votes as if it had them until a"
+                            + " leader has resent them. If no replica has them, no leader can be elected: run 'argosy"
+                            + " raft recover' to continue with the longest log replica={} upToIndex={} upToTerm={}"
+                            + " lastIndex={}",
+                    config.self(),
+                    next.reached().index(),
+                    next.reached().term(),
+                    core.lastIndex());
+        }
+        reached = next.reached();
+    }
+
+    private void followFlush(Membership inForce) {
+        writer.async(inForce.isAsync());
+        if (!flushDiffers && inForce.flush() != config.storage().flush()) {
+            flushDiffers = true;
+            log.warn(
+                    "the group's flush mode is {}, but this replica is configured with {}: the group's mode"
+                            + " applies, change it with 'argosy raft flush' replica={}",
+                    inForce.flush(),
+                    config.storage().flush(),
+                    config.self());
+        }
+    }
+
+    /** Blocks until the log is fsynced or this replica stops. Must not be called from a worker thread. */
+    void syncLog() {
+        if (membership.filter(Membership::isAsync).isEmpty()) {
+            return;
+        }
+        CountDownLatch synced = new CountDownLatch(1);
+        writer.change(store.log()::sync, synced::countDown);
+        try {
+            while (!synced.await(SYNC_LOOK_MILLIS, TimeUnit.MILLISECONDS)) {
+                if (failed.get() || closing) {
+                    return; // Closing the store fsyncs the log.
+                }
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private void reconfigured(Membership inForce) {
+        if (membership.filter(inForce::equals).isPresent()) {
+            return;
+        }
+        membership = Optional.of(inForce);
+        voter = isVoterIn(inForce);
+        transport.joinGroup(inForce);
+        log.info(
+                "membership voters={} learners={} replica={} group={}",
+                inForce.voters(),
+                inForce.learners(),
+                config.self(),
+                config.groupName());
+    }
+
+    private boolean isVoterIn(Membership inForce) {
+        return inForce.voter(config.self())
+                .filter(member -> member.isStore(store.storeUuid()))
+                .isPresent();
+    }
+
+    private void announce(RoleChange change) {
+        log.info(
+                "role={} term={} leader={} replica={} group={} lastIndex={} commitIndex={}",
+                change.role(),
+                change.term(),
+                change.leader().map(ReplicaId::toString).orElse("unknown"),
+                config.self(),
+                config.groupName(),
+                core.lastIndex(),
+                core.commitIndex());
+        inputs.role(
+                change.role() == RaftRole.LEADER,
+                change.term(),
+                change.leader().map(ReplicaId::value).orElse(0),
+                core.lastIndex(),
+                core.commitIndex(),
+                surroundings.nanoClock().getAsLong());
+        view = captureView();
+        stateMachine.roleChanged(change);
+    }
+
+    /** Reads entries for a follower from the tail cache, or from the disk on the reader pool. */
+    private void serve(RaftOutput.LogRead read) {
+        long durable = core.durableIndex();
+        List<LogEntry> run = tail.run(read.fromIndex(), core.lastIndex(), read.bytesMax(), Integer.MAX_VALUE);
+        if (!run.isEmpty()) {
+            core.logRead(read.peer(), read.session(), run);
+            return;
+        }
+        try {
+            readers.execute(() -> {
+                List<LogEntry> entries = List.of();
+                try {
+                    entries = reads.readFromDisk(read.fromIndex(), durable, read.bytesMax());
+                } catch (RuntimeException e) {
+                    log.warn(
+                            "cannot read entries for a follower peer={} fromIndex={}",
+                            read.peer(),
+                            read.fromIndex(),
+                            e);
+                }
+                enqueue(new RaftLoopEvent.LogReadCompleted(read.peer(), read.session(), entries));
+            });
+        } catch (RejectedExecutionException e) {
+            log.debug("not reading for peer={}, closing", read.peer());
+        }
+    }
+
+    private CoreSnapshot captureView() {
+        return new CoreSnapshot(
+                core.role(),
+                core.term(),
+                core.leader(),
+                core.lastIndex(),
+                core.durableIndex(),
+                core.commitIndex(),
+                core.transferTarget(),
+                List.copyOf(core.peers()));
+    }
+
+    private NotLeaderException notLeading() {
+        return new NotLeaderException("replica " + config.self() + " is not the leader of group " + config.groupName());
+    }
+
+    // -------------------------------------------------------------------------------------------------- shutdown
+
+    /**
+     * Fails the inputs that the stopped event loop will not process. Called by the loop when it ends, and by any thread
+     * that queues an input afterwards.
+     */
+    private void drainAfterEnd() {
+        List<RaftLoopEvent> late = new ArrayList<>();
+        List<CompletableFuture<Long>> openReads;
+        List<CompletableFuture<RaftAdminResult>> openRequests;
+        // The lock is needed because the inbox allows only one consumer. Callbacks run outside it (R58).
+        synchronized (this) {
+            for (RaftLoopEvent input = inbox.poll(); input != null; input = inbox.poll()) {
+                late.add(input);
+            }
+            openReads = List.copyOf(waitingReads.values());
+            waitingReads.clear();
+            openRequests = requests.abandon();
+        }
+        late.forEach(this::reject);
+        openReads.forEach(answer -> answer.completeExceptionally(notLeading()));
+        openRequests.forEach(answer -> answer.complete(new RaftAdminResult.Unknown()));
+    }
+
+    private void reject(RaftLoopEvent input) {
+        if (input instanceof RaftProposal proposal) {
+            proposal.listener.accept(new ProposeResult.NotLeader(Optional.empty()));
+        } else if (input instanceof RaftLoopEvent.ReadIndexRequested read) {
+            read.answer().completeExceptionally(notLeading());
+        } else if (input instanceof RaftLoopEvent.Adopted adopted) {
+            // The adoption is durable, although it has not taken effect yet.
+            adopted.answer().complete(null);
+        } else if (input instanceof RaftLoopEvent.Change change) {
+            change.answer().complete(new RaftAdminResult.NotLeader(Optional.empty()));
+        } else if (input instanceof RaftLoopEvent.Judge asked) {
+            asked.answer().complete(new RaftAdminResult.NotLeader(Optional.empty()));
+        } else if (input instanceof RaftLoopEvent.Transfer asked) {
+            asked.answer().complete(new RaftAdminResult.NotLeader(Optional.empty()));
+        }
+    }
+
+    /**
+     * Stops the replica after a worker has thrown. Returns false if it had already stopped.
+     *
+     * @param lane the name of the worker
+     */
+    boolean fail(String lane, Throwable cause) {
+        boolean first = failed.compareAndSet(false, true);
+        if (first) {
+            stop(lane, cause);
+        }
+        if (lane.equals(LOOP)) {
+            loopEnded = true;
+            drainAfterEnd();
+        }
+        return first;
+    }
+
+    private void stop(String lane, Throwable cause) {
+        boolean disk = cause instanceof DiskFailure || cause instanceof IOException;
+        // No diagnostic bundle after a disk failure, because a failed disk is not written to again (R30).
+        String bundle = disk ? "none" : bundle(lane, cause);
+        failure = Optional.of(lane + ": " + cause + (disk ? "" : "; evidence: " + bundle));
+        log.error(
+                "replica is stopping because it cannot continue safely replica={} group={} thread={} evidence={}",
+                config.self(),
+                config.groupName(),
+                lane,
+                bundle,
+                cause);
+        clearLeader();
+        surroundings.failure().failed(disk ? FatalErrorHandler.DISK_FAILED : FatalErrorHandler.BROKEN, cause);
+        // Reached only in tests. In production, the failure hook has halted the process.
+        stopLanes();
+    }
+
+    /** Stops the replica like a crash, without logging. Unwritten data is lost. May be called from any thread. */
+    void kill() {
+        if (failed.compareAndSet(false, true)) {
+            clearLeader();
+            stopLanes();
+        }
+    }
+
+    private void clearLeader() {
+        view = new CoreSnapshot(
+                RaftRole.FOLLOWER,
+                view.term(),
+                Optional.empty(),
+                view.lastIndex(),
+                view.durableIndex(),
+                view.commitIndex(),
+                Optional.empty(),
+                view.peers());
+    }
+
+    private void stopLanes() {
+        writer.stop();
+        applier.stop();
+        bulk.stop();
+        wake.raise();
+    }
+
+    private String bundle(String lane, Throwable cause) {
+        long now = surroundings.nanoClock().getAsLong();
+        String state;
+        String lines;
+        try {
+            // This may run outside the event loop thread. The values may be inconsistent, but are still useful.
+            state = "status " + status() + "\ncore " + core.describe() + "\nwriter persistedSequence="
+                    + writer.persistedSequence() + " oldestPendingNanos=" + writer.oldestPendingNanos(now)
+                    + "\napplier targetIndex=" + applier.targetIndex() + " appliedIndex=" + applier.appliedIndex()
+                    + "\ninputs " + inputs.count() + "\n";
+            lines = inputs.lines(now);
+        } catch (RuntimeException e) {
+            state = "the state cannot be described: " + e;
+            lines = "";
+        }
+        return evidence.write(surroundings.clock().instant(), lane, cause, state, lines)
+                .map(Path::toString)
+                .orElse("none");
+    }
+
+    /** Steps down and stops the event loop. The {@link #writer} and {@link #applier} can be finished afterwards. */
+    void leave() {
+        closing = true;
+        enqueue(new RaftLoopEvent.Close());
+    }
+
+    /** Fails all pending requests. Called after all workers have stopped. */
+    void abandon() {
+        applier.abandon(notLeading());
+        writer.abandon(answer -> answer.completeExceptionally(new IllegalStateException("closed")));
+    }
+}

@@ -1,0 +1,228 @@
+package io.argosy.raft.node;
+
+import io.argosy.raft.RaftStatus.CatchUpProgress;
+import io.argosy.raft.ReplicaId;
+import io.argosy.raft.storage.DiskFullException;
+import io.argosy.raft.storage.IncomingSnapshot;
+import io.argosy.raft.storage.IncomingSnapshot.FileChunk;
+import io.argosy.raft.storage.ReplicaStore;
+import io.argosy.raft.storage.SnapshotManifest;
+import io.argosy.raft.transport.BulkTransfer;
+import java.io.IOException;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Downloads a snapshot from the leader in chunks, retrying any chunk that is lost or fails its checksum. The complete
+ * snapshot is read back and verified against its manifest, and the core then decides whether to install it. Runs on the
+ * bulk transfer thread.
+ */
+final class SnapshotFetcher {
+
+    private static final Logger log = LoggerFactory.getLogger(SnapshotFetcher.class);
+
+    private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+
+    /** The time without progress after which the download is aborted. The leader then offers the snapshot again. */
+    private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(15);
+
+    private final ReplicaStore store;
+    private final BulkFetchClient calls;
+    private final ByteRateLimiter pace;
+    private final Consumer<SnapshotManifest> complete;
+
+    private Phase phase = Phase.IDLE;
+    private Optional<ReplicaId> source = Optional.empty();
+    private Optional<IncomingSnapshot> incoming = Optional.empty();
+    private long snapshotId;
+    private boolean waiting;
+    private long attempt;
+    private long dueNanos;
+    private long progressNanos;
+    private volatile Optional<CatchUpProgress> progress = Optional.empty();
+
+    private enum Phase {
+        IDLE,
+        OPENING,
+        RECEIVING,
+        /** The download is complete, and the core, the applier and the log writer are installing the snapshot. */
+        HANDED_OVER
+    }
+
+    /**
+     * Creates an idle fetcher.
+     *
+     * @param complete receives each verified snapshot, and must later trigger {@link #publish} or {@link #discard}
+     */
+    SnapshotFetcher(
+            ReplicaStore store, BulkFetchClient calls, ByteRateLimiter pace, Consumer<SnapshotManifest> complete) {
+        this.store = store;
+        this.calls = calls;
+        this.pace = pace;
+        this.complete = complete;
+    }
+
+    /** Returns the progress of the current download. May be called from any thread. */
+    Optional<CatchUpProgress> progress() {
+        return progress;
+    }
+
+    /** Starts a download from this leader, unless one is already in progress. */
+    void begin(ReplicaId leader, long nowNanos) {
+        if (phase == Phase.HANDED_OVER
+                || (phase != Phase.IDLE && source.filter(leader::equals).isPresent())) {
+            return;
+        }
+        end();
+        log.info("fetching a snapshot from={}", leader);
+        phase = Phase.OPENING;
+        source = Optional.of(leader);
+        dueNanos = nowNanos;
+        progressNanos = nowNanos;
+    }
+
+    /** Performs the pending work, and returns the nanoseconds until the next step. */
+    long step(long nowNanos) throws IOException {
+        if (phase != Phase.OPENING && phase != Phase.RECEIVING) {
+            return Long.MAX_VALUE;
+        }
+        if (nowNanos - progressNanos > TIMEOUT_NANOS) {
+            log.warn("no snapshot data received, giving up until the snapshot is offered again from={}", source);
+            discard();
+            return Long.MAX_VALUE;
+        }
+        long waitNanos = Math.max(dueNanos - nowNanos, pace.waitNanos(nowNanos));
+        if (waiting || waitNanos > 0) {
+            return waiting ? TIMEOUT_NANOS : waitNanos;
+        }
+        if (phase == Phase.OPENING) {
+            send(new BulkTransfer.OpenSnapshot(), answer -> opened(answer, calls.nowNanos()));
+        } else {
+            Optional<FileChunk> part = incoming.orElseThrow().next(BulkTransfer.PART_BYTES_MAX);
+            if (part.isPresent()) {
+                FileChunk wanted = part.get();
+                send(
+                        new BulkTransfer.ReadSnapshot(snapshotId, wanted.file(), wanted.offset(), wanted.bytes()),
+                        answer -> received(wanted, answer, calls.nowNanos()));
+            } else {
+                check();
+            }
+        }
+        return TIMEOUT_NANOS;
+    }
+
+    private void send(BulkTransfer.Request request, BulkFetchClient.ResponseHandler receiver) {
+        long asked = ++attempt;
+        waiting = true;
+        calls.send(source.orElseThrow(), request, answer -> {
+            if (asked != attempt) {
+                return; // Stale response: the download was restarted.
+            }
+            waiting = false;
+            if (answer.isEmpty()) {
+                dueNanos = calls.nowNanos() + RETRY_NANOS;
+            } else {
+                receiver.receive(answer.get());
+            }
+        });
+    }
+
+    private void opened(BulkTransfer.Response answer, long nowNanos) throws IOException {
+        if (answer instanceof BulkTransfer.OpenedSnapshot opened) {
+            Optional<SnapshotManifest> manifest = SnapshotManifest.decode(opened.manifest());
+            if (manifest.isPresent()) {
+                snapshotId = opened.id();
+                incoming = Optional.of(store.receiveSnapshot(manifest.get()));
+                phase = Phase.RECEIVING;
+                progressNanos = nowNanos;
+                updateProgress();
+                return;
+            }
+            log.warn("a snapshot's manifest cannot be read from={}", source);
+        }
+        dueNanos = nowNanos + RETRY_NANOS;
+    }
+
+    private void received(FileChunk wanted, BulkTransfer.Response answer, long nowNanos) throws IOException {
+        if (answer instanceof BulkTransfer.SnapshotChunk part) {
+            pace.consume(part.bytes().remaining(), nowNanos);
+            if (incoming.orElseThrow().write(wanted, part.bytes(), part.crc())) {
+                progressNanos = nowNanos;
+                updateProgress();
+                return;
+            }
+            log.warn("a part of a snapshot failed its checksum, requesting it again from={} part={}", source, wanted);
+        } else if (answer instanceof BulkTransfer.Rejected refused && refused.reason() == BulkTransfer.Reason.GONE) {
+            log.info("the peer deleted the snapshot, starting over with a new snapshot from={}", source);
+            incoming.orElseThrow().close();
+            phase = Phase.OPENING;
+        }
+        dueNanos = nowNanos + RETRY_NANOS;
+    }
+
+    private void check() throws IOException {
+        IncomingSnapshot whole = incoming.orElseThrow();
+        if (whole.verify()) {
+            phase = Phase.HANDED_OVER;
+            complete.accept(whole.manifest());
+        } else {
+            log.error("a snapshot does not match its manifest, fetching it again from={}", source);
+            discard();
+        }
+    }
+
+    private void updateProgress() {
+        IncomingSnapshot receiving = incoming.orElseThrow();
+        progress = Optional.of(new CatchUpProgress(
+                "snapshot",
+                source.orElseThrow(),
+                receiving.receivedBytes(),
+                receiving.manifest().sizeBytes()));
+    }
+
+    /** Publishes the snapshot for installation. After a crash, the next startup completes the installation. */
+    void publish(boolean keepsLog) throws IOException {
+        IncomingSnapshot whole = incoming.orElseThrow();
+        whole.close();
+        try {
+            whole.publish(keepsLog);
+        } catch (DiskFullException e) {
+            // Fatal, because the core accepts no entries until the installation. A restart returns to the previous
+            // state.
+            throw new IOException("no space to publish a snapshot", e);
+        }
+    }
+
+    /** Resets the fetcher after the snapshot was installed and its files were deleted. */
+    void installed() {
+        end();
+    }
+
+    /** Deletes the downloaded files and resets the fetcher. */
+    void discard() throws IOException {
+        if (incoming.isPresent()) {
+            incoming.get().close();
+        }
+        store.discardSnapshot();
+        end();
+    }
+
+    /** Aborts the download because the disk is full. The leader offers a snapshot again later. */
+    void abort() throws IOException {
+        if (phase == Phase.OPENING || phase == Phase.RECEIVING) {
+            discard();
+        }
+    }
+
+    private void end() {
+        attempt++;
+        waiting = false;
+        phase = Phase.IDLE;
+        source = Optional.empty();
+        incoming = Optional.empty();
+        progress = Optional.empty();
+    }
+}

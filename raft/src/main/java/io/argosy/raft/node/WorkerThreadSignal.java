@@ -1,0 +1,52 @@
+package io.argosy.raft.node;
+
+import java.lang.invoke.VarHandle;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Wakes a worker thread that is waiting for work. Raising the signal costs a system call only if the thread is parked,
+ * because a busy thread finds new work by itself.
+ */
+final class WorkerThreadSignal implements SteppedWorker.WakeupSignal {
+
+    private volatile @Nullable Thread waiter;
+
+    @Override
+    public void raise() {
+        // Publish the work before reading the waiter: either this thread sees the waiter, or the waiter sees the work.
+        VarHandle.fullFence();
+        Thread parked = waiter;
+        if (parked != null) {
+            waiter = null;
+            LockSupport.unpark(parked);
+        }
+    }
+
+    /** Returns whether the worker thread is parked or about to park. Must be called after publishing the work. */
+    boolean isAwaited() {
+        VarHandle.fullFence();
+        return waiter != null;
+    }
+
+    /** Runs the worker on the calling thread until it ends. The worker must be woken through this signal. */
+    void run(SteppedWorker lane) {
+        BooleanSupplier hasWork = lane::hasWork;
+        for (long waitNanos = lane.step(); waitNanos != SteppedWorker.ENDED; waitNanos = lane.step()) {
+            if (waitNanos > 0) {
+                await(hasWork, waitNanos);
+            }
+        }
+    }
+
+    /** Parks until there is work or the timeout expires. May return spuriously. */
+    private void await(BooleanSupplier hasWork, long nanos) {
+        waiter = Thread.currentThread();
+        VarHandle.fullFence();
+        if (nanos > 0 && !hasWork.getAsBoolean()) {
+            LockSupport.parkNanos(this, nanos);
+        }
+        waiter = null;
+    }
+}

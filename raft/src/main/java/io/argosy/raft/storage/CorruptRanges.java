@@ -1,0 +1,54 @@
+package io.argosy.raft.storage;
+
+import io.argosy.raft.RaftStatus.CorruptRange;
+import java.util.List;
+
+/** Operations on lists of corrupt index ranges: overlap tests, and clipping after a truncation, trim or repair. */
+final class CorruptRanges {
+
+    private CorruptRanges() {}
+
+    static void cutFrom(List<CorruptRange> damage, long index) {
+        damage.removeIf(d -> d.fromIndex() >= index);
+        damage.replaceAll(
+                d -> d.toIndex() < index ? d : new CorruptRange(d.file(), d.fromIndex(), index - 1, d.detail()));
+    }
+
+    static void cutBelow(List<CorruptRange> damage, long index) {
+        damage.removeIf(d -> d.toIndex() < index);
+        damage.replaceAll(d -> d.fromIndex() >= index ? d : new CorruptRange(d.file(), index, d.toIndex(), d.detail()));
+    }
+
+    /** Removes the indexes from..to, clipping ranges that extend beyond them. */
+    static void remove(List<CorruptRange> damage, long from, long to) {
+        for (CorruptRange d : List.copyOf(damage)) {
+            if (d.toIndex() >= from && d.fromIndex() <= to) {
+                damage.remove(d);
+                if (d.fromIndex() < from) {
+                    damage.add(new CorruptRange(d.file(), d.fromIndex(), from - 1, d.detail()));
+                }
+                if (d.toIndex() > to) {
+                    damage.add(new CorruptRange(d.file(), to + 1, d.toIndex(), d.detail()));
+                }
+            }
+        }
+    }
+
+    static boolean covers(List<CorruptRange> damage, long from, long to) {
+        for (CorruptRange d : damage) {
+            if (d.fromIndex() <= to && from <= d.toIndex()) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    static boolean covers(List<CorruptRange> damage, long index) {
+        for (CorruptRange d : damage) {
+            if (d.fromIndex() <= index && index <= d.toIndex()) {
+                return true;
+            }
+        }
+        return false;
+    }
+}

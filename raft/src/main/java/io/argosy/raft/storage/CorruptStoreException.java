@@ -1,0 +1,15 @@
+package io.argosy.raft.storage;
+
+import java.io.IOException;
+
+/**
+ * Thrown when the store cannot be opened safely, because its hard state or identity is unreadable (R3) or required
+ * files are missing. The replica must not start. An operator must restore the directory or replace the replica.
+ */
+public final class CorruptStoreException extends IOException {
+    private static final long serialVersionUID = 1L;
+
+    public CorruptStoreException(String message) {
+        super(message);
+    }
+}

@@ -1,0 +1,77 @@
+package io.argosy.raft.storage;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.Optional;
+
+/**
+ * Distinguishes a full disk from other I/O errors. Java reports only the localized error text, not the error number, so
+ * the expected text is learned by writing to /dev/full. If that does not match, as on other systems or with a quota, a
+ * test block is written.
+ */
+final class DiskFullDetector {
+
+    private static final Path FULL_DEVICE = Path.of("/dev/full");
+    private static final int BLOCK_BYTES = 4096;
+
+    /** The name of the test file. If the process dies during the test, the next startup deletes it. */
+    private static final String TRIAL = "trial" + LogSegment.SUFFIX + AtomicFile.TEMP_SUFFIX;
+
+    private final Optional<String> fullText;
+
+    DiskFullDetector(Optional<String> fullText) {
+        this.fullText = fullText;
+    }
+
+    static DiskFullDetector ofThisSystem() {
+        return new DiskFullDetector(Files.isWritable(FULL_DEVICE) ? failureOfWriting(FULL_DEVICE) : Optional.empty());
+    }
+
+    /**
+     * Returns whether the failure means that the disk is full.
+     *
+     * @param folder a writable directory on the file system that failed
+     */
+    boolean isDiskFull(IOException failure, Path folder) {
+        if (failure instanceof DiskFullException) {
+            return true;
+        }
+        Optional<String> text = textOf(failure);
+        return text.isPresent() && (text.equals(fullText) || text.equals(failureOfOneMoreBlock(folder)));
+    }
+
+    /** Returns the error text if a file can be created but not written to, which indicates a full disk. */
+    private static Optional<String> failureOfOneMoreBlock(Path folder) {
+        Path trial = folder.resolve(TRIAL);
+        try {
+            Files.deleteIfExists(trial);
+            Files.createFile(trial);
+            try {
+                return failureOfWriting(trial);
+            } finally {
+                Files.delete(trial);
+            }
+        } catch (IOException e) {
+            return Optional.empty();
+        }
+    }
+
+    private static Optional<String> failureOfWriting(Path file) {
+        try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
+            channel.write(ByteBuffer.allocate(BLOCK_BYTES));
+            return Optional.empty();
+        } catch (IOException e) {
+            return textOf(e);
+        }
+    }
+
+    private static Optional<String> textOf(IOException failure) {
+        return Optional.ofNullable(
+                failure instanceof FileSystemException named ? named.getReason() : failure.getMessage());
+    }
+}

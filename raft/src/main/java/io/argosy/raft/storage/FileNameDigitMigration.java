@@ -1,0 +1,77 @@
+package io.argosy.raft.storage;
+
+import java.io.IOException;
+import java.net.URI;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.regex.Pattern;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Renames files whose numbers use non-ASCII digits. Older versions formatted file names with the locale's digits, such
+ * as Persian ones. After a locale change, such files would sort incorrectly and could not be found by name.
+ */
+public final class FileNameDigitMigration {
+
+    private static final Logger log = LoggerFactory.getLogger(FileNameDigitMigration.class);
+
+    private static final Pattern NUMBERED = Pattern.compile("[0-9]{10,}\\.(log|index|spare|filters)(\\.tmp)?");
+
+    private FileNameDigitMigration() {}
+
+    /**
+     * Renames the affected files. Must run before anything reads the directory, and can be repeated after a crash.
+     *
+     * @throws CorruptStoreException if a segment exists under both names, because only one of them belongs to the log
+     */
+    public static void restore(Disk disk, Path folder) throws IOException {
+        List<String> names = disk.list(folder);
+        Set<String> taken = new HashSet<>(names);
+        boolean changed = false;
+        for (String name : names) {
+            String plain = plain(name);
+            if (plain.equals(name) || !NUMBERED.matcher(plain).matches()) {
+                continue;
+            }
+            Path from = path(folder, name);
+            if (taken.add(plain)) {
+                disk.rename(from, folder.resolve(plain));
+            } else if (plain.endsWith(LogSegment.SUFFIX)) {
+                throw new CorruptStoreException(folder.resolve(plain)
+                        + " exists twice, once with non-ASCII digits in its name: move the older file out of the"
+                        + " directory, then start again");
+            } else {
+                disk.delete(from); // These files can be rebuilt from the log.
+            }
+            changed = true;
+        }
+        if (changed) {
+            disk.syncDirectory(folder);
+            log.info("renamed files whose names contained non-ASCII digits folder={}", folder);
+        }
+    }
+
+    private static String plain(String name) {
+        StringBuilder plain = new StringBuilder(name.length());
+        name.codePoints().forEach(one -> {
+            if (Character.isDigit(one)) {
+                plain.append(Character.digit(one, 10));
+            } else {
+                plain.appendCodePoint(one);
+            }
+        });
+        return plain.toString();
+    }
+
+    /** Resolves a name through a URI, because {@link Path#resolve} rejects characters that the locale cannot encode. */
+    private static Path path(Path folder, String name) {
+        String parent = folder.toUri().toString();
+        return Path.of(URI.create(
+                parent + (parent.endsWith("/") ? "" : "/") + URLEncoder.encode(name, StandardCharsets.UTF_8)));
+    }
+}

@@ -1,0 +1,135 @@
+package io.argosy.raft.storage;
+
+import io.argosy.raft.RaftStatus.CorruptRange;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Tracks the corruption in a log: which entries are unreadable, whether their terms are known, and which segments have
+ * a corrupt redundant copy. The lists are copy-on-write. Updates are synchronized, because readers report corruption
+ * while the writer clears it.
+ */
+final class LogCorruptionTracker {
+
+    private static final Logger log = LoggerFactory.getLogger(LogCorruptionTracker.class);
+
+    private volatile List<CorruptRange> damage;
+    /** The corrupt ranges whose terms are still known for certain. A truncation removes them. */
+    private volatile List<CorruptRange> termsKnown;
+    /** The corrupt ranges for which nothing proves that they were ever durable. This list only shrinks. */
+    private volatile List<CorruptRange> doubtful;
+
+    /** Sealed segments with a corrupt header copy or record trailer. They are rewritten like other corrupt segments. */
+    private volatile List<LogSegment> degraded = List.of();
+
+    LogCorruptionTracker(LogRecovery.RecoveredLog found) {
+        this.damage = List.copyOf(found.damage());
+        this.termsKnown = List.copyOf(found.termsKnown());
+        this.doubtful = List.copyOf(found.doubtful());
+    }
+
+    List<CorruptRange> damage() {
+        return damage;
+    }
+
+    boolean hasDamage(LogSegment segment) {
+        return damage.stream().anyMatch(d -> d.toIndex() >= segment.firstIndex() && d.fromIndex() <= segment.lastIndex);
+    }
+
+    /** Returns whether the term is known for an entry that the log has or had. */
+    boolean termKnown(long index) {
+        return !CorruptRanges.covers(damage, index) || CorruptRanges.covers(termsKnown, index);
+    }
+
+    boolean isDoubtful(long index) {
+        return CorruptRanges.covers(doubtful, index) && CorruptRanges.covers(damage, index);
+    }
+
+    /** Returns whether any entry in the range is not proven to have been durable, even if it is no longer corrupt. */
+    boolean hasDoubt(long from, long to) {
+        return CorruptRanges.covers(doubtful, from, to);
+    }
+
+    /** Returns the first index that is not proven to have been durable, or 0 if there is none. */
+    long doubtFrom() {
+        return doubtful.stream().mapToLong(CorruptRange::fromIndex).min().orElse(0);
+    }
+
+    /** Returns the last index that is not proven to have been durable, or 0 if there is none. */
+    long doubtTo() {
+        return doubtful.stream().mapToLong(CorruptRange::toIndex).max().orElse(0);
+    }
+
+    /**
+     * Records and logs a corrupt range, unless it is already known.
+     *
+     * @param firstIndex supplies the log's first index; entries trimmed since the read are ignored
+     */
+    synchronized void report(CorruptRange found, LongSupplier firstIndex) {
+        for (long index = Math.max(firstIndex.getAsLong(), found.fromIndex()); index <= found.toIndex(); index++) {
+            if (!CorruptRanges.covers(damage, index)) {
+                log.error(
+                        "log entries corrupt file={} fromIndex={} toIndex={} detail={}",
+                        found.file(),
+                        found.fromIndex(),
+                        found.toIndex(),
+                        found.detail());
+                damage = edited(damage, list -> list.add(found));
+                return;
+            }
+        }
+    }
+
+    synchronized void knowTerms(CorruptRange known) {
+        if (!termsKnown.contains(known)) {
+            termsKnown = edited(termsKnown, list -> list.add(known));
+        }
+    }
+
+    /** Clears the corruption at and after a truncation, because it does not apply to the replacement entries. */
+    synchronized void forgetFrom(long index) {
+        damage = edited(damage, list -> CorruptRanges.cutFrom(list, index));
+        termsKnown = edited(termsKnown, list -> CorruptRanges.cutFrom(list, index));
+        doubtful = edited(doubtful, list -> CorruptRanges.cutFrom(list, index));
+    }
+
+    synchronized void forgetBelow(long index) {
+        damage = edited(damage, list -> CorruptRanges.cutBelow(list, index));
+    }
+
+    /** Clears the corruption in a range that was repaired. */
+    synchronized void forgetDamage(long from, long to) {
+        damage = edited(damage, list -> CorruptRanges.remove(list, from, to));
+    }
+
+    synchronized void forgetDoubt(long from, long to) {
+        doubtful = edited(doubtful, list -> CorruptRanges.remove(list, from, to));
+    }
+
+    private static List<CorruptRange> edited(List<CorruptRange> old, Consumer<List<CorruptRange>> edit) {
+        List<CorruptRange> list = new ArrayList<>(old);
+        edit.accept(list);
+        return List.copyOf(list);
+    }
+
+    List<LogSegment> degraded() {
+        return degraded;
+    }
+
+    synchronized void reportDegraded(LogSegment segment) {
+        if (!degraded.contains(segment)) {
+            log.warn("a redundant copy in a log file is corrupt and will be rewritten file={}", segment.fileName());
+            List<LogSegment> more = new ArrayList<>(degraded);
+            more.add(segment);
+            degraded = List.copyOf(more);
+        }
+    }
+
+    synchronized void clearDegraded(LogSegment gone) {
+        degraded = degraded.stream().filter(w -> w != gone).toList();
+    }
+}

@@ -1,0 +1,160 @@
+package io.argosy.raft.storage;
+
+import io.argosy.raft.RaftStatus.CorruptRange;
+import io.argosy.raft.core.IndexRange;
+import io.argosy.raft.core.RestoredRaftState.IndexedMembership;
+import io.argosy.raft.core.RestoredRaftState.TermStart;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+
+/** Determines, from a snapshot of the log's state, which segments must be rewritten and whether a patch fits. */
+record LogRepairPlanner(
+        List<LogSegment> segments,
+        List<TermStart> terms,
+        List<IndexedMembership> configs,
+        long firstIndex,
+        long lastIndex,
+        LogCorruptionTracker losses) {
+
+    /**
+     * Returns the index ranges to rewrite, oldest first. Each is a segment with any lost entries after it, or a gap
+     * between segments. They are followed by the segments that have a corrupt redundant copy, or whose header has the
+     * wrong previous term or membership.
+     */
+    List<IndexRange> patchRanges() {
+        List<IndexRange> ranges = new ArrayList<>();
+        List<CorruptRange> found = new ArrayList<>(losses.damage());
+        found.sort(Comparator.comparingLong(CorruptRange::fromIndex));
+        for (CorruptRange lost : found) {
+            Optional<IndexRange> range = patchRangeOf(lost.fromIndex());
+            while (range.isPresent()) {
+                if (!ranges.contains(range.get())) {
+                    ranges.add(range.get());
+                }
+                long next = range.get().to() + 1;
+                range = next <= lost.toIndex() ? patchRangeOf(next) : Optional.empty();
+            }
+        }
+        List<LogSegment> spare = losses.degraded();
+        for (LogSegment segment : segments.subList(0, segments.size() - 1)) {
+            boolean empty = segment.lastIndex < segment.firstIndex();
+            if ((spare.contains(segment) || hasWrongHeader(segment)) && !empty && !losses.hasDamage(segment)) {
+                ranges.add(new IndexRange(segment.firstIndex(), segment.lastIndex));
+            }
+        }
+        return ranges;
+    }
+
+    /** Returns the range to rewrite for an index, or empty for the active segment, which must be sealed first. */
+    private Optional<IndexRange> patchRangeOf(long index) {
+        if (index < segments.get(0).firstIndex()) {
+            return Optional.of(new IndexRange(firstIndex, segments.get(0).firstIndex() - 1));
+        }
+        int at = SegmentedLog.holderOf(segments, index);
+        if (at == segments.size() - 1) {
+            return Optional.empty();
+        }
+        LogSegment holder = segments.get(at);
+        long to = segments.get(at + 1).firstIndex() - 1;
+        return Optional.of(new IndexRange(index <= holder.lastIndex ? holder.firstIndex() : holder.lastIndex + 1, to));
+    }
+
+    /**
+     * Returns whether the segment's header has the wrong previous term or membership. This happens if the segment was
+     * created after a gap, and the repaired entries contradict the values that were assumed.
+     */
+    boolean hasWrongHeader(LogSegment segment) {
+        long before = segment.firstIndex() - 1;
+        return termKnown(before)
+                && (segment.header.prevTerm() != termAt(before) || namesAnotherMembership(segment.header));
+    }
+
+    /**
+     * Returns whether the segment's header may contain assumed values, because it was created after the preceding
+     * entries and their terms were lost. A segment created before the loss refers to a predecessor that is also lost,
+     * or that was longer than its remains.
+     */
+    boolean mayHaveWrongHeader(Optional<LogSegment> inFront, LogSegment segment) {
+        SegmentHeader header = segment.header;
+        if (header.isReplacement() || termKnown(header.firstIndex() - 1)) {
+            return false;
+        }
+        boolean directlyBehind = inFront.filter(i -> header.before().epoch() == i.header.epoch()
+                        && header.before().chain() == i.chain
+                        && i.lastIndex < header.firstIndex() - 1)
+                .isPresent();
+        return header.before().equals(SegmentHeader.PreviousSegment.NONE)
+                || directlyBehind
+                || inFront.filter(i -> i.header.isReplacement()).isPresent();
+    }
+
+    /** Returns whether the header has the wrong membership. A backfilled segment may have none, which is valid. */
+    private boolean namesAnotherMembership(SegmentHeader header) {
+        boolean namesNone = header.isReplacement() && header.config().isEmpty();
+        return !namesNone && !header.config().equals(LogRecovery.configBefore(header.firstIndex(), configs));
+    }
+
+    /**
+     * Returns whether a patch's terms are consistent with the adjacent entries. Lost terms are not compared, because a
+     * header after a gap may contain an assumed term.
+     */
+    boolean termsFit(List<TermStart> made, long from, long to) {
+        long knownFrom = terms.get(0).firstIndex();
+        if (to == firstIndex - 1) {
+            return knownFrom > to || lastTerm(made) == termAt(to);
+        }
+        boolean front =
+                knownFrom >= from || !isPrevTermKnown(from) || made.get(0).term() == termAt(from - 1);
+        boolean end =
+                termKnown(to) ? lastTerm(made) == termAt(to) : !termKnown(to + 1) || lastTerm(made) <= termAt(to + 1);
+        long next = firstKnownAfter(to);
+        return front && end && (next > lastIndex || lastTerm(made) <= termAt(next));
+    }
+
+    private long firstKnownAfter(long index) {
+        long next = index + 1;
+        while (next <= lastIndex && !termKnown(next)) {
+            next++;
+        }
+        return next;
+    }
+
+    boolean isPrevTermKnown(long index) {
+        return index == 1 || (index == firstIndex ? terms.get(0).firstIndex() == index - 1 : termKnown(index - 1));
+    }
+
+    List<TermStart> spliced(List<TermStart> made, long from, long to, long termBehind) {
+        List<TermStart> result = new ArrayList<>();
+        terms.stream().filter(t -> t.firstIndex() < from).forEach(t -> addTerm(result, t));
+        if (result.isEmpty()) {
+            result.addAll(made);
+        } else {
+            made.stream().filter(t -> t.firstIndex() >= from).forEach(t -> addTerm(result, t));
+        }
+        if (to < lastIndex) {
+            addTerm(result, new TermStart(to + 1, termBehind));
+        }
+        terms.stream().filter(t -> t.firstIndex() > to + 1).forEach(t -> addTerm(result, t));
+        return List.copyOf(result);
+    }
+
+    private static void addTerm(List<TermStart> list, TermStart start) {
+        if (list.isEmpty() || list.get(list.size() - 1).term() < start.term()) {
+            list.add(start);
+        }
+    }
+
+    private boolean termKnown(long index) {
+        return index >= firstIndex && index <= lastIndex && losses.termKnown(index);
+    }
+
+    private long termAt(long index) {
+        return SegmentedLog.termAt(index, terms);
+    }
+
+    private static long lastTerm(List<TermStart> made) {
+        return made.get(made.size() - 1).term();
+    }
+}

@@ -1,0 +1,88 @@
+package io.argosy.raft.storage;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * One verification pass over all segments, in steps so that the caller can throttle it. Corrupt entries are reported in
+ * {@link RaftLog#damage()}, and segments with only a corrupt redundant copy in {@link RaftLog#patchRanges()}. Not
+ * thread-safe.
+ */
+public final class LogVerifier {
+
+    private final SegmentedLog log;
+    private final long totalBytes;
+    private long doneBytes;
+    /** The first index of the last verified segment. */
+    private long readFirstIndex;
+
+    private boolean done;
+    private Optional<SegmentVerifier> current = Optional.empty();
+    private final List<String> badIndexes = new ArrayList<>();
+
+    LogVerifier(SegmentedLog log) {
+        this.log = log;
+        this.totalBytes = log.sizeBytes();
+    }
+
+    /** Returns the size of the log at the start of the check. */
+    public long totalBytes() {
+        return totalBytes;
+    }
+
+    public boolean isDone() {
+        return done;
+    }
+
+    /** Returns the bytes verified so far. This is approximate, because the log may grow or be trimmed meanwhile. */
+    public long doneBytes() {
+        return done ? totalBytes : Math.min(doneBytes, totalBytes);
+    }
+
+    /** Returns the names of unreadable segment index files, for {@link ReplicaStore#repairMetadata}. */
+    public List<String> badIndexes() {
+        return List.copyOf(badIndexes);
+    }
+
+    /**
+     * Verifies at least one more record.
+     *
+     * @return the number of bytes read, which is 0 only when the check is done
+     */
+    public long step(int bytesMax) throws IOException {
+        if (done) {
+            return 0;
+        }
+        if (current.isEmpty()) {
+            current = log.beginCheckAfter(readFirstIndex);
+            if (current.isEmpty()) {
+                done = true;
+                return 0;
+            }
+        }
+        SegmentVerifier checking = current.get();
+        long read = checking.step(bytesMax);
+        doneBytes += read;
+        if (checking.isDone()) {
+            // A segment that was truncated during the check is verified again, including its new end.
+            if (log.conclude(checking)) {
+                readFirstIndex = checking.segment().firstIndex();
+                log.badIndex(checking.segment()).ifPresent(badIndexes::add);
+            }
+            checking.close();
+            current = Optional.empty();
+        }
+        return Math.max(1, read);
+    }
+
+    /** Aborts the check. */
+    public void close() throws IOException {
+        if (current.isPresent()) {
+            current.get().close();
+            current = Optional.empty();
+        }
+        done = true;
+    }
+}

@@ -1,0 +1,50 @@
+package io.argosy.raft.storage;
+
+import java.io.IOException;
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Limits the number of open segment files by closing the least recently used ones that are not in use. A log may have
+ * thousands of segments, and file descriptors are limited. Thread-safe.
+ */
+final class OpenSegmentLimiter {
+
+    /** The maximum number of open segments, each of which uses two or three file descriptors. */
+    static final int FILES_MAX = 64;
+
+    static final long NEVER = -1;
+
+    private final AtomicLong turn = new AtomicLong();
+
+    /**
+     * Records that the segment was acquired, and closes other segments if that opened its file.
+     *
+     * @param all all segments of the log
+     */
+    void used(LogSegment segment, List<LogSegment> all) throws IOException {
+        boolean opened = segment.usedAt == NEVER;
+        long now = opened ? turn.incrementAndGet() : turn.get();
+        if (segment.usedAt != now) {
+            segment.usedAt = now;
+        }
+        if (opened) {
+            closeOthers(all);
+        }
+    }
+
+    private synchronized void closeOthers(List<LogSegment> all) throws IOException {
+        // Copy the access times before sorting, because other readers keep changing them.
+        List<LastAccess> open = all.stream()
+                .filter(LogSegment::isOpen)
+                .map(segment -> new LastAccess(segment, segment.usedAt))
+                .sorted(Comparator.comparingLong(LastAccess::at))
+                .toList();
+        for (LastAccess oldest : open.subList(0, Math.max(0, open.size() - FILES_MAX))) {
+            oldest.segment.closeIfIdle();
+        }
+    }
+
+    private record LastAccess(LogSegment segment, long at) {}
+}

@@ -1,0 +1,61 @@
+package io.argosy.raft.storage;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.ClosedByInterruptException;
+import java.nio.channels.ClosedChannelException;
+import java.nio.channels.FileChannel;
+import java.nio.file.OpenOption;
+import java.nio.file.Path;
+import java.util.Set;
+
+/**
+ * A thread-safe read-only file channel. An interrupted reader closes the underlying channel, so it is reopened for the
+ * other readers, unless the file was deleted.
+ */
+final class ReopeningReadChannel implements Closeable {
+
+    private final Path file;
+    private final Set<OpenOption> options;
+    private FileChannel channel;
+    private boolean closed;
+
+    ReopeningReadChannel(Path file, OpenOption... options) throws IOException {
+        this.file = file;
+        this.options = Set.of(options);
+        this.channel = FileChannel.open(file, this.options);
+    }
+
+    /** Reads at the position, and returns the number of bytes read or -1 at the end of the file. */
+    int read(ByteBuffer target, long position) throws IOException {
+        while (true) {
+            FileChannel current = current();
+            try {
+                return current.read(target, position);
+            } catch (ClosedByInterruptException e) {
+                throw e;
+            } catch (ClosedChannelException e) {
+                // Another reader's interrupt closed the shared channel. Retry with a new one, unless the file was
+                // closed.
+            }
+        }
+    }
+
+    /** Returns the channel, reopening it if necessary. Synchronized so that it is reopened only once. */
+    private synchronized FileChannel current() throws IOException {
+        if (closed) {
+            throw new ClosedChannelException();
+        }
+        if (!channel.isOpen()) {
+            channel = FileChannel.open(file, options);
+        }
+        return channel;
+    }
+
+    @Override
+    public synchronized void close() throws IOException {
+        closed = true;
+        channel.close();
+    }
+}

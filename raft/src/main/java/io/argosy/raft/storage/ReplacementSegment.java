@@ -1,0 +1,112 @@
+package io.argosy.raft.storage;
+
+import io.argosy.raft.LogEntry;
+import io.argosy.raft.core.IndexRange;
+import io.argosy.raft.core.RestoredRaftState.IndexedMembership;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * A replacement for a corrupt or missing segment, built from fetched entries and readable local entries. It is a
+ * separate log in a temporary directory until {@link ReplicaStore#insert} renames its file into place, so a crash
+ * leaves the log unchanged. Not thread-safe.
+ */
+public final class ReplacementSegment implements Closeable {
+
+    static final String FOLDER = "patch";
+
+    /** The maximum unsynced bytes, so that a large patch does not delay the log writer's fsyncs. */
+    private static final long FORCE_BYTES = 4 << 20;
+
+    private final Disk disk;
+    private final Path folder;
+    private final IndexRange range;
+    private final SegmentedLog aside;
+    private final long truncationsBefore;
+    private long dirtyBytes;
+
+    private ReplacementSegment(Disk disk, Path folder, IndexRange range, SegmentedLog aside, long truncationsBefore) {
+        this.disk = disk;
+        this.folder = folder;
+        this.range = range;
+        this.aside = aside;
+        this.truncationsBefore = truncationsBefore;
+    }
+
+    static ReplacementSegment begin(
+            SegmentedLog.LogDirectory files,
+            IndexRange range,
+            long prevTerm,
+            Optional<IndexedMembership> config,
+            long truncationsBefore)
+            throws IOException {
+        Path folder = files.folder().resolve(FOLDER);
+        IncomingSnapshot.deleteDirectory(files.disk(), folder);
+        files.disk().createDirectories(folder);
+        SegmentedLog aside = SegmentedLog.createAfter(
+                new SegmentedLog.LogDirectory(
+                        files.disk(),
+                        folder,
+                        Long.MAX_VALUE / 2,
+                        files.epochs(),
+                        new SpareSegmentPool(files.disk(), folder, files.segmentBytes())),
+                range.from() - 1,
+                prevTerm,
+                SegmentHeader.PreviousSegment.WRITTEN_WHOLE,
+                config);
+        return new ReplacementSegment(files.disk(), folder, range, aside, truncationsBefore);
+    }
+
+    public IndexRange range() {
+        return range;
+    }
+
+    /** Returns the next index to add, which is just after the range once the patch is complete. */
+    public long nextIndex() {
+        return aside.lastIndex() + 1;
+    }
+
+    public boolean isComplete() {
+        return nextIndex() > range.to();
+    }
+
+    /** Appends the next entries, ignoring those beyond the range. */
+    public void add(List<LogEntry> entries) throws IOException {
+        int count = (int) Math.min(entries.size(), range.to() - nextIndex() + 1);
+        List<LogEntry> wanted = entries.subList(0, count);
+        aside.append(wanted);
+        for (LogEntry entry : wanted) {
+            dirtyBytes += entry.frameBytes();
+        }
+        if (dirtyBytes >= FORCE_BYTES) {
+            aside.sync();
+            dirtyBytes = 0;
+        }
+    }
+
+    /** Finishes the patch and fsyncs it. */
+    public void seal() throws IOException {
+        aside.seal();
+    }
+
+    SegmentedLog log() {
+        return aside;
+    }
+
+    long truncationsBefore() {
+        return truncationsBefore;
+    }
+
+    /** Deletes the temporary files. */
+    @Override
+    public void close() throws IOException {
+        try {
+            aside.close();
+        } finally {
+            IncomingSnapshot.deleteDirectory(disk, folder);
+        }
+    }
+}

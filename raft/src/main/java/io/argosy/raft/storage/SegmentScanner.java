@@ -1,0 +1,521 @@
+package io.argosy.raft.storage;
+
+import io.argosy.raft.EntryType;
+import io.argosy.raft.LogEntry;
+import io.argosy.raft.Membership;
+import io.argosy.raft.RaftStatus.CorruptRange;
+import io.argosy.raft.core.RestoredRaftState.IndexedMembership;
+import io.argosy.raft.core.RestoredRaftState.TermStart;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Scans a segment's records to find its valid entries, corruption and torn writes. An invalid record is classified as
+ * follows (docs/internals/raft-rules.md, section 9):
+ *
+ * <ol>
+ *   <li>A later record, the tail mark or a later segment proves that it was once durable. It is corrupt: its indexes
+ *       are kept, and the scan continues after it.
+ *   <li>There is no such proof, but its trailer is intact, so it may have been acknowledged. It also counts as corrupt.
+ *   <li>Otherwise it is a torn write that was never acknowledged, and the log ends there.
+ * </ol>
+ */
+final class SegmentScanner {
+
+    private static final Logger log = LoggerFactory.getLogger(SegmentScanner.class);
+
+    /** The read size while skipping from one record header to the next. */
+    private static final int HOP_BYTES = 4096;
+
+    /**
+     * How far to search for another record after an invalid one. The limit is needed because a reused file is full of
+     * old data. It exceeds the largest record, so that one lost record can be skipped.
+     */
+    private static final long SEARCH_BYTES = 64L << 20;
+
+    private final ScannedFile at;
+    private final SegmentHeader header;
+    private final DurabilityProof proof;
+    private final long end;
+    private final long bodiesFrom;
+    private final ReadBuffer window;
+    private final Checksums checksums = new Checksums();
+
+    final SegmentIndex index = new SegmentIndex();
+    final List<TermStart> terms = new ArrayList<>();
+    final List<IndexedMembership> configs = new ArrayList<>();
+    final List<CorruptRange> damage = new ArrayList<>();
+    /** The corrupt ranges whose term is known for certain from the record's header or trailer. */
+    final List<CorruptRange> termsKnown = new ArrayList<>();
+    /** The corrupt ranges that are not proven to have been durable. They may still have been acknowledged. */
+    final List<CorruptRange> doubtful = new ArrayList<>();
+
+    private long position = SegmentHeader.BYTES;
+    private long nextIndex;
+    private int chain;
+    private SegmentRecordHeader.TruncationSummary cuts = SegmentRecordHeader.TruncationSummary.NONE;
+    private boolean endsWithTruncation;
+    private boolean trailerLost;
+    private long lostTo;
+
+    /**
+     * The file to scan, and its name for messages.
+     *
+     * @param proven whether the whole file was once durable, so that an unreadable page counts as corruption
+     */
+    record ScannedFile(Disk.DiskFile file, String name, boolean proven) {
+        ScannedFile(Disk.DiskFile file, String name) {
+            this(file, name, false);
+        }
+    }
+
+    /**
+     * Evidence from outside the segment of how much of it was durable.
+     *
+     * @param syncedTo the position before which everything was durable
+     * @param lastIndex the last index at that position, or 0 if it is unknown
+     * @param cuts the truncations before that position
+     */
+    record DurabilityProof(long syncedTo, long lastIndex, SegmentRecordHeader.TruncationSummary cuts) {
+        static final DurabilityProof NONE = new DurabilityProof(0, 0, SegmentRecordHeader.TruncationSummary.UNKNOWN);
+    }
+
+    /**
+     * Creates a scan that starts at the first record.
+     *
+     * @param end the position at which to stop, at most the file size
+     * @param bodiesFrom the position before which only record headers are read; later reads verify those bodies
+     */
+    SegmentScanner(ScannedFile at, SegmentHeader header, DurabilityProof proof, long end, long bodiesFrom) {
+        this.at = at;
+        this.header = header;
+        this.proof = proof;
+        this.end = end;
+        this.bodiesFrom = bodiesFrom;
+        this.window = new ReadBuffer(at, end);
+        this.nextIndex = header.firstIndex();
+        this.chain = header.before().chain();
+        index.add(nextIndex, position);
+    }
+
+    /** Returns the position after the last scanned record. */
+    long position() {
+        return position;
+    }
+
+    long lastIndex() {
+        return nextIndex - 1;
+    }
+
+    int chain() {
+        return chain;
+    }
+
+    SegmentRecordHeader.TruncationSummary cuts() {
+        return cuts;
+    }
+
+    /** Returns whether the last record is a truncation. Later segments that do not chain to it are obsolete. */
+    boolean endsWithTruncation() {
+        return endsWithTruncation;
+    }
+
+    /** Returns the last index of the once-durable entries that are missing after {@link #lastIndex()}, or 0. */
+    long lostTo() {
+        return lostTo;
+    }
+
+    /** Returns whether some record has a corrupt trailer but is otherwise intact. */
+    boolean trailerLost() {
+        return trailerLost;
+    }
+
+    SegmentScanner run() throws IOException {
+        while (next()) {
+            // The loop condition does the work.
+        }
+        return this;
+    }
+
+    /** Scans one record. Returns false at the end of the segment. */
+    boolean next() throws IOException {
+        Optional<SegmentRecordHeader> batch =
+                position + SegmentRecordHeader.OVERHEAD_BYTES <= end ? head(position) : Optional.empty();
+        if (batch.isEmpty() || !follows(batch.get())) {
+            return onInvalidRecord();
+        }
+        return switch (batch.get().kind()) {
+            case TRUNCATE -> truncate(batch.get());
+            case ENTRIES -> entries(batch.get());
+        };
+    }
+
+    private Optional<SegmentRecordHeader> head(long where) throws IOException {
+        window.readAheadBytes(where < bodiesFrom ? HOP_BYTES : ReadBuffer.BYTES);
+        ByteBuffer bytes = window.bytes(where, SegmentRecordHeader.HEAD_BYTES);
+        window.readAheadBytes(ReadBuffer.BYTES);
+        return SegmentRecordHeader.decode(bytes, window.offset(where), checksums, header.epoch(), where);
+    }
+
+    private Optional<SegmentRecordHeader.RecordTrailer> trailer(long where) throws IOException {
+        if (where + SegmentRecordHeader.TRAILER_BYTES > end) {
+            return Optional.empty();
+        }
+        ByteBuffer bytes = window.bytes(where, SegmentRecordHeader.TRAILER_BYTES);
+        return SegmentRecordHeader.RecordTrailer.decode(bytes, window.offset(where), checksums, header.epoch(), where);
+    }
+
+    private boolean follows(SegmentRecordHeader batch) {
+        if (position + batch.unpaddedBytes() > end || batch.prevChain() != chain) {
+            return false;
+        }
+        return batch.kind() == SegmentRecordHeader.RecordKind.TRUNCATE
+                ? batch.firstIndex() >= header.firstIndex()
+                : batch.firstIndex() == nextIndex;
+    }
+
+    private boolean truncate(SegmentRecordHeader batch) {
+        applyLostTruncations(batch.cuts(), 1);
+        cuts = batch.cuts();
+        // Entries before the truncation point may already have been lost.
+        damaged(batch.firstIndex() - 1, "lost before the truncation at position " + position);
+        nextIndex = Math.max(nextIndex, batch.firstIndex());
+        forgetFrom(batch.firstIndex(), position + batch.recordBytes());
+        passed(batch);
+        endsWithTruncation = true;
+        return true;
+    }
+
+    private void forgetFrom(long from, long nextPosition) {
+        index.truncateFrom(from, nextPosition);
+        terms.removeIf(t -> t.firstIndex() >= from);
+        configs.removeIf(c -> c.index() >= from);
+        CorruptRanges.cutFrom(damage, from);
+        CorruptRanges.cutFrom(termsKnown, from);
+        CorruptRanges.cutFrom(doubtful, from);
+        nextIndex = from;
+    }
+
+    private void passed(SegmentRecordHeader batch) {
+        position += batch.recordBytes();
+        nextIndex = batch.lastIndex() + 1;
+        chain = batch.crc();
+        endsWithTruncation = false;
+    }
+
+    private void term(long firstIndex, long term) {
+        long last = terms.isEmpty()
+                ? header.prevTerm()
+                : terms.get(terms.size() - 1).term();
+        if (term != last) {
+            terms.add(new TermStart(firstIndex, term));
+        }
+    }
+
+    private void damaged(long toIndex, String detail) {
+        damaged(nextIndex, toIndex, detail);
+    }
+
+    private void damaged(long fromIndex, long toIndex, String detail) {
+        if (fromIndex <= toIndex) {
+            damage.add(new CorruptRange(at.name(), fromIndex, toIndex, detail));
+        }
+    }
+
+    private boolean entries(SegmentRecordHeader batch) throws IOException {
+        if (position + batch.recordBytes() <= bodiesFrom && !batch.hasConfig()) {
+            index.offer(batch.firstIndex(), position);
+            term(batch.firstIndex(), batch.term());
+            passed(batch);
+            return true;
+        }
+        List<CorruptRange> bad = new ArrayList<>(0);
+        List<IndexedMembership> found = new ArrayList<>(0);
+        List<Long> frames = new ArrayList<>();
+        boolean followed = body(batch, bad, found, frames);
+        boolean trailer = trailer(position + batch.trailerOffset()).isPresent();
+        if (!bad.isEmpty()) {
+            boolean synced = synced(batch.recordBytes());
+            if (!trailer && !synced) {
+                return false; // A torn write.
+            }
+            if (!synced) {
+                doubtful.addAll(bad);
+            }
+            damage.addAll(bad);
+            termsKnown.addAll(bad);
+        }
+        // Index the record only now that it is known not to be torn, because other entries would overwrite it.
+        place(batch, frames);
+        configs.addAll(found);
+        term(batch.firstIndex(), batch.term());
+        passed(batch);
+        trailerLost |= bad.isEmpty() && !trailer;
+        if (!followed || !trailer) {
+            // A reader that starts at an earlier position could not find the next record without this break.
+            index.breakAt(nextIndex, position);
+        }
+        return true;
+    }
+
+    /**
+     * Verifies every entry of the record. Returns false if the entries could not be parsed to the end.
+     *
+     * @param frames receives the positions of the entries that were parsed
+     */
+    private boolean body(
+            SegmentRecordHeader batch, List<CorruptRange> bad, List<IndexedMembership> found, List<Long> frames)
+            throws IOException {
+        long bodyStart = position + SegmentRecordHeader.HEAD_BYTES;
+        ByteBuffer bytes = window.bytes(bodyStart, batch.bodyBytes());
+        int start = window.offset(bodyStart);
+        ByteBuffer body = bytes.duplicate().limit(start + batch.bodyBytes()).position(start);
+        checksums.reset();
+        long expected = batch.firstIndex();
+        while (expected <= batch.lastIndex()) {
+            int frame = body.position();
+            LogEntry.DecodeResult decoded = LogEntry.decode(body);
+            if (decoded instanceof LogEntry.DecodeResult.Whole whole
+                    && whole.entry().index() == expected
+                    && whole.entry().term() == batch.term()) {
+                if (whole.entry().type() == EntryType.CONFIG) {
+                    found.add(new IndexedMembership(
+                            expected, Membership.decode(whole.entry().payload())));
+                }
+            } else if (decoded instanceof LogEntry.DecodeResult.BadPayload payload
+                    && payload.index() == expected
+                    && payload.term() == batch.term()) {
+                bad.add(new CorruptRange(
+                        at.name(),
+                        expected,
+                        expected,
+                        "payload fails its checksum at position " + (bodyStart + frame - start)));
+                body.position(frame + LogEntry.HEADER_BYTES + payload.payloadBytes());
+            } else {
+                bad.add(new CorruptRange(
+                        at.name(),
+                        expected,
+                        batch.lastIndex(),
+                        "entry header fails its checksum at position " + (bodyStart + frame - start)));
+                return false;
+            }
+            checksums.add(bytes, frame, LogEntry.HEADER_BYTES);
+            frames.add(bodyStart + frame - start);
+            expected++;
+        }
+        if (bad.isEmpty() && (checksums.value() != batch.headersCrc() || body.hasRemaining())) {
+            bad.add(new CorruptRange(
+                    at.name(),
+                    batch.firstIndex(),
+                    batch.lastIndex(),
+                    "entries of another record at position " + bodyStart));
+            frames.clear();
+            return false;
+        }
+        return true;
+    }
+
+    private void place(SegmentRecordHeader batch, List<Long> frames) {
+        index.offer(batch.firstIndex(), position);
+        for (int i = 0; i < frames.size(); i++) {
+            index.offer(batch.firstIndex() + i, frames.get(i));
+        }
+    }
+
+    /** Returns whether there is proof that at least some bytes after the current position were once durable. */
+    private boolean synced(long skipBytes) throws IOException {
+        return proof.syncedTo() > position || searchAfter(position + skipBytes).syncedTo() > position;
+    }
+
+    private boolean onInvalidRecord() throws IOException {
+        SearchResult behind = searchAfter(position);
+        if (behind.ownTrailer().isPresent()) {
+            SegmentRecordHeader.RecordTrailer trailer = behind.ownTrailer().get();
+            if (trailer.lastIndex() >= nextIndex) {
+                term(nextIndex, trailer.term());
+                damaged(trailer.lastIndex(), "record header is corrupt at position " + position);
+                termsKnown.add(damage.get(damage.size() - 1));
+                if (behind.syncedTo() <= position && proof.syncedTo() <= position) {
+                    doubtful.add(damage.get(damage.size() - 1));
+                }
+                nextIndex = trailer.lastIndex() + 1;
+                position += trailer.recordBytes();
+                index.breakAt(nextIndex, position);
+            } else {
+                // The corrupt record was a truncation, and its trailer has the index.
+                position += trailer.recordBytes();
+                forgetFrom(trailer.lastIndex() + 1, position);
+                cuts = cuts.and(nextIndex);
+                endsWithTruncation = true;
+            }
+            chain = trailer.headCrc();
+            return true;
+        }
+        if (behind.first().isPresent() && (behind.syncedTo() > position || proof.syncedTo() > position)) {
+            SegmentRecordHeader next = behind.first().get();
+            applyLostTruncations(next.cuts(), next.kind() == SegmentRecordHeader.RecordKind.TRUNCATE ? 1 : 0);
+            cuts = next.cuts();
+            long from = next.firstIndex();
+            if (from > nextIndex) {
+                damaged(from - 1, "corrupt between positions " + position + " and " + behind.firstPosition());
+                nextIndex = from;
+                index.breakAt(from, behind.firstPosition());
+            } else {
+                forgetFrom(from, behind.firstPosition());
+            }
+            position = behind.firstPosition();
+            chain = next.prevChain();
+            return true;
+        }
+        if (proof.syncedTo() > position) {
+            lostTo = proof.lastIndex();
+            applyLostTruncations(proof.cuts(), 0);
+            if (proof.lastIndex() < lastIndex()) {
+                forgetFrom(proof.lastIndex() + 1, position);
+            }
+        }
+        return false;
+    }
+
+    /** Discards the entries that a corrupt or lost truncation record may have invalidated. */
+    private void applyLostTruncations(SegmentRecordHeader.TruncationSummary known, int seenNext) {
+        if (known.count() - seenNext > cuts.count() && known.lowestIndex() < nextIndex) {
+            forgetFrom(Math.max(known.lowestIndex(), header.firstIndex()), position);
+        }
+    }
+
+    /**
+     * The result of searching for records after a position.
+     *
+     * @param ownTrailer the trailer of the record that starts at the current position
+     * @param first the first intact record header, which is at {@code firstPosition}
+     * @param syncedTo the highest position before which everything was durable, according to the headers found
+     */
+    private record SearchResult(
+            Optional<SegmentRecordHeader.RecordTrailer> ownTrailer,
+            Optional<SegmentRecordHeader> first,
+            long firstPosition,
+            long syncedTo) {}
+
+    /**
+     * Searches for record headers and trailers after a position. Their checksums are seeded with the epoch and
+     * position, so a match was written as a record at exactly that position. Old records in a reused file that match by
+     * chance are excluded, because their indexes precede this segment.
+     */
+    private SearchResult searchAfter(long from) throws IOException {
+        Optional<SegmentRecordHeader.RecordTrailer> own = Optional.empty();
+        Optional<SegmentRecordHeader> first = Optional.empty();
+        long firstPosition = 0;
+        long syncedTo = 0;
+        long searchTo = Math.min(end, Math.max(from, proof.syncedTo())) + SEARCH_BYTES;
+        for (long where = from; where < Math.min(end, searchTo); ) {
+            int length = (int) Math.min(ReadBuffer.BYTES, end - where);
+            ByteBuffer bytes = window.bytes(where, length);
+            int start = window.offset(where);
+            int scanned = length == end - where ? length : length - SegmentRecordHeader.HEAD_BYTES;
+            for (int i = 0; i < scanned; i++) {
+                byte b = bytes.get(start + i);
+                if (b != (byte) (SegmentRecordHeader.HEAD_MAGIC >>> 24)
+                        || i + SegmentRecordHeader.TRAILER_BYTES > length) {
+                    continue;
+                }
+                long candidate = where + i;
+                if (own.isEmpty()) {
+                    own = SegmentRecordHeader.RecordTrailer.decode(
+                                    bytes, start + i, checksums, header.epoch(), candidate)
+                            .filter(t -> t.lastIndex() + 1 >= header.firstIndex())
+                            .filter(t -> candidate + SegmentRecordHeader.TRAILER_BYTES - t.unpaddedBytes() == position);
+                }
+                if (candidate > position
+                        && candidate % SegmentRecordHeader.SECTOR_BYTES == 0
+                        && i + SegmentRecordHeader.HEAD_BYTES <= length) {
+                    Optional<SegmentRecordHeader> head = SegmentRecordHeader.decode(
+                                    bytes, start + i, checksums, header.epoch(), candidate)
+                            .filter(h -> h.firstIndex() >= header.firstIndex());
+                    if (head.isPresent()) {
+                        searchTo = Math.max(searchTo, candidate + SEARCH_BYTES);
+                        syncedTo = Math.max(syncedTo, candidate - head.get().unsyncedBytes());
+                        if (first.isEmpty()) {
+                            first = head;
+                            firstPosition = candidate;
+                        }
+                        if (syncedTo > position) {
+                            return new SearchResult(own, first, firstPosition, syncedTo);
+                        }
+                    }
+                }
+            }
+            where += scanned;
+        }
+        return new SearchResult(own, first, firstPosition, syncedTo);
+    }
+
+    /** A buffered range of the file. */
+    private static final class ReadBuffer {
+
+        static final int BYTES = 1 << 20;
+
+        private final ScannedFile file;
+        private final long end;
+        private ByteBuffer buffer;
+        private long start;
+        private int length;
+        private int readAheadBytes = BYTES;
+
+        ReadBuffer(ScannedFile file, long end) {
+            this.file = file;
+            this.end = end;
+            this.buffer = ByteBuffer.allocate((int) Math.min(BYTES, end));
+        }
+
+        void readAheadBytes(int bytes) {
+            readAheadBytes = bytes;
+        }
+
+        /** Returns a buffer that contains the range at {@link #offset}. It is valid until the next call. */
+        ByteBuffer bytes(long position, int count) throws IOException {
+            if (position < start || position + count > start + length) {
+                if (count > buffer.capacity()) {
+                    buffer = ByteBuffer.allocate(count);
+                }
+                buffer.clear().limit((int) Math.min(Math.max(count, readAheadBytes), end - position));
+                start = position;
+                length = read(position);
+                // If the file has shrunk, pad with zeros, which fail every checksum.
+                while (length < count) {
+                    buffer.put(length++, (byte) 0);
+                }
+                buffer.clear();
+            }
+            return buffer;
+        }
+
+        private int read(long position) throws IOException {
+            try {
+                return file.file().readFully(buffer, position);
+            } catch (IOException e) {
+                if (!file.proven()) {
+                    throw e;
+                }
+                int lost = BadPageReader.readAround(file.file(), buffer, position, e);
+                log.error(
+                        "pages of the log cannot be read file={} fromPosition={} bytes={} pages={}",
+                        file.name(),
+                        position,
+                        buffer.limit(),
+                        lost,
+                        e);
+                return buffer.limit();
+            }
+        }
+
+        int offset(long position) {
+            return (int) (position - start);
+        }
+    }
+}

@@ -1,0 +1,95 @@
+package io.argosy.raft.storage;
+
+import io.argosy.raft.RaftStatus.CorruptRange;
+import java.io.Closeable;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** An incremental verification of one segment, up to its end at the start of the check. Keeps the segment open. */
+final class SegmentVerifier implements Closeable {
+
+    private static final Logger log = LoggerFactory.getLogger(SegmentVerifier.class);
+
+    private final LogSegment segment;
+    private final SegmentRecordHeader.TruncationSummary cutsBefore;
+    private final SegmentScanner scan;
+    private boolean done;
+
+    /**
+     * Starts a check.
+     *
+     * @param acquired an acquired segment, which {@link #close} releases
+     */
+    SegmentVerifier(LogSegment acquired) {
+        this.segment = acquired;
+        // Read the truncations before the end position, so that any truncation in between is detected later.
+        this.cutsBefore = acquired.cuts;
+        this.scan = scanOf(acquired);
+    }
+
+    static SegmentScanner scanOf(LogSegment segment) {
+        // Read the index first: the writer updates the end position last, so it covers all entries up to this index.
+        long last = segment.lastIndex;
+        long end = segment.endPosition;
+        return new SegmentScanner(
+                new SegmentScanner.ScannedFile(segment.file(), segment.fileName(), true),
+                segment.header,
+                new SegmentScanner.DurabilityProof(end, last, segment.cuts),
+                end,
+                0);
+    }
+
+    /** Returns the corruption that a finished scan found, including entries lost at the end. */
+    static List<CorruptRange> found(LogSegment segment, SegmentScanner scan) {
+        List<CorruptRange> found = new ArrayList<>(scan.damage);
+        if (scan.lostTo() > scan.lastIndex()) {
+            String detail = "no intact record follows position " + scan.position();
+            found.add(new CorruptRange(segment.fileName(), scan.lastIndex() + 1, scan.lostTo(), detail));
+        }
+        return found;
+    }
+
+    LogSegment segment() {
+        return segment;
+    }
+
+    SegmentScanner scan() {
+        return scan;
+    }
+
+    boolean isDone() {
+        return done;
+    }
+
+    /** Returns whether the segment has not been truncated since the check started. */
+    boolean isCurrent() {
+        return segment.cuts.equals(cutsBefore);
+    }
+
+    /** Verifies about {@code bytesMax} more bytes, and returns the number of bytes read. */
+    long step(int bytesMax) throws IOException {
+        long before = scan.position();
+        while (!done && scan.position() - before < bytesMax) {
+            done = !scan.next();
+        }
+        return scan.position() - before;
+    }
+
+    /** Returns whether both header copies and all record trailers are intact. */
+    boolean isRedundancyIntact() {
+        try {
+            return !scan.trailerLost() && SegmentHeader.copiesWhole(segment.file());
+        } catch (IOException e) {
+            log.warn("a header of a log file cannot be read file={}", segment.fileName(), e);
+            return false;
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        segment.release();
+    }
+}

@@ -1,0 +1,149 @@
+package io.argosy.raft.storage;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+
+/**
+ * A pool of trimmed segment files that are reused for new segments. An fsync of previously written blocks is faster,
+ * because it updates neither the file size nor the block map (D13). The old contents are harmless, because record
+ * checksums are seeded with the segment's epoch ({@code docs/adr/0007-segments-take-over-old-files.md}).
+ *
+ * <p>Surplus files are shrunk gradually, because a file system mounted with {@code discard} stalls all writes while it
+ * frees blocks (0.4 s for 1 GiB). A background thread does this, so the methods are synchronized.
+ */
+final class SpareSegmentPool {
+
+    static final String SUFFIX = ".spare";
+
+    /**
+     * The minimum pool limit. Above it, the pool keeps one file per live segment, because a small, busy log trims up to
+     * half of its segments at once and needs as many before the next trim. A smaller pool would delete reusable files
+     * while new segments grow from empty files.
+     */
+    private static final int FILES_MIN = 2;
+
+    /** The bytes freed per step. Freeing 16 MiB stalls the writers of all replicas on a disk for 5 to 10 ms. */
+    static final long CUT_BYTES = 4 << 20;
+
+    private final Disk disk;
+    private final Path folder;
+    private final long segmentBytes;
+    private final Deque<SpareFile> files = new ArrayDeque<>();
+    private volatile long sizeBytes;
+
+    private record SpareFile(Path path, long sizeBytes) {}
+
+    /** Creates the pool from the spare files that are already in the directory. */
+    SpareSegmentPool(Disk disk, Path folder, long segmentBytes) throws IOException {
+        this.disk = disk;
+        this.folder = folder;
+        this.segmentBytes = segmentBytes;
+        for (String name : disk.list(folder)) {
+            if (name.endsWith(SUFFIX)) {
+                try (Disk.DiskFile file = disk.open(folder.resolve(name), false)) {
+                    files.add(new SpareFile(folder.resolve(name), file.sizeBytes()));
+                }
+            }
+        }
+        count();
+    }
+
+    private void count() {
+        sizeBytes = files.stream().mapToLong(SpareFile::sizeBytes).sum();
+    }
+
+    /** Returns the total size of the spare files. Thread-safe. */
+    long sizeBytes() {
+        return sizeBytes;
+    }
+
+    /**
+     * Durably renames the files of dropped segments into the pool. Skips segments that are still being read, because
+     * their readers would see other entries after reuse.
+     */
+    synchronized void keep(List<LogSegment> dropped) throws IOException {
+        List<SpareFile> kept = new ArrayList<>();
+        for (LogSegment segment : dropped) {
+            if (segment.isClosed()) {
+                Path spare = folder.resolve(LogSegment.name(segment.firstIndex()) + SUFFIX);
+                disk.delete(folder.resolve(segment.indexFileName()));
+                disk.rename(segment.path, spare);
+                kept.add(new SpareFile(spare, segment.endPosition));
+            }
+        }
+        disk.syncDirectory(folder);
+        files.addAll(kept);
+        count();
+    }
+
+    /**
+     * Shrinks one surplus file by one step. All spare files are surplus while the disk is low on space.
+     *
+     * @param segments the number of segments in the log
+     * @param logBytes the size of the log
+     * @param usableBytes the free space on the disk
+     * @return false if there is no surplus file
+     */
+    synchronized boolean cutSurplus(int segments, long logBytes, long usableBytes) throws IOException {
+        boolean scarce = usableBytes < Math.max(logBytes / 4, segmentBytes);
+        int wanted = scarce ? 0 : Math.max(FILES_MIN, segments);
+        if (files.size() <= wanted) {
+            return false;
+        }
+        SpareFile surplus = files.removeLast();
+        long left = surplus.sizeBytes - CUT_BYTES;
+        if (left <= 0) {
+            disk.delete(surplus.path);
+        } else if (disk.exists(surplus.path)) {
+            try (Disk.DiskFile file = disk.open(surplus.path, false)) {
+                file.truncate(left);
+            }
+            files.addLast(new SpareFile(surplus.path, left));
+        }
+        count();
+        return true;
+    }
+
+    /**
+     * Turns a spare file into a segment. The file is renamed only after its new header is durable.
+     *
+     * @return false if the pool is empty
+     */
+    synchronized boolean begin(String segmentName, ByteBuffer header) throws IOException {
+        while (!files.isEmpty() && !disk.exists(files.element().path)) {
+            files.remove(); // An operator deleted the file to free space.
+        }
+        if (files.isEmpty()) {
+            return false;
+        }
+        Path spare = files.element().path;
+        try (Disk.DiskFile file = disk.open(spare, false)) {
+            file.write(new ByteBuffer[] {header.duplicate()}, 1, 0);
+            file.force();
+        }
+        disk.rename(spare, folder.resolve(segmentName));
+        disk.syncDirectory(folder);
+        files.remove();
+        count();
+        return true;
+    }
+
+    /** Deletes all spare files. Returns false if there were none. */
+    synchronized boolean deleteAll() throws IOException {
+        if (files.isEmpty()) {
+            return false;
+        }
+        for (SpareFile spare : files) {
+            disk.delete(spare.path);
+        }
+        disk.syncDirectory(folder); // The space may be freed only once the deletion is durable.
+        files.clear();
+        count();
+        return true;
+    }
+}

@@ -1,0 +1,74 @@
+package io.argosy.raft.transport;
+
+import io.argosy.proto.v1.BulkRequest;
+import io.argosy.proto.v1.BulkResponse;
+import io.argosy.proto.v1.RaftPeerGrpc;
+import io.argosy.wire.auth.PeerProver;
+import io.grpc.ManagedChannel;
+import java.net.InetSocketAddress;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * A dedicated connection to one peer for {@link BulkTransfer} transfers, so that appends never wait behind a chunk (R43). It is
+ * opened on first use and replaced after any failure, because authentication is per connection.
+ */
+final class BulkPeerConnection implements AutoCloseable {
+
+    /** The request timeout, which includes the time for the peer to take a snapshot. */
+    private static final long CALL_SECONDS = 60;
+
+    private final InetSocketAddress address;
+    private final PeerProver prover;
+    private final int inboundBytesMax;
+    private Optional<AuthenticatedChannel> current = Optional.empty();
+    private boolean closed;
+
+    private record AuthenticatedChannel(ManagedChannel channel, CompletableFuture<ManagedChannel> proof) {}
+
+    BulkPeerConnection(InetSocketAddress address, PeerProver prover, int inboundBytesMax) {
+        this.address = address;
+        this.prover = prover;
+        this.inboundBytesMax = inboundBytesMax;
+    }
+
+    CompletableFuture<BulkResponse> call(BulkRequest request) {
+        AuthenticatedChannel used = connection();
+        return used.proof
+                .thenCompose(channel -> GrpcPeerTransport.completable(RaftPeerGrpc.newFutureStub(channel)
+                        .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS)
+                        .bulk(request)))
+                .whenComplete((answer, failure) -> {
+                    if (failure != null) {
+                        forget(used);
+                    }
+                });
+    }
+
+    private synchronized AuthenticatedChannel connection() {
+        if (closed) {
+            throw new IllegalStateException("closed");
+        }
+        if (current.isEmpty()) {
+            ManagedChannel channel = prover.connect(address, inboundBytesMax);
+            current = Optional.of(
+                    new AuthenticatedChannel(channel, prover.prove(channel).thenApply(done -> channel)));
+        }
+        return current.get();
+    }
+
+    private synchronized void forget(AuthenticatedChannel failed) {
+        failed.channel.shutdownNow();
+        if (current.isPresent() && current.get().channel == failed.channel) {
+            current = Optional.empty();
+        }
+    }
+
+    @Override
+    public synchronized void close() {
+        closed = true;
+        current.ifPresent(c -> c.channel.shutdownNow());
+        current = Optional.empty();
+    }
+}

@@ -1,0 +1,155 @@
+package io.argosy.raft.transport;
+
+import com.google.protobuf.ByteString;
+import io.argosy.proto.v1.BulkRefusal;
+import io.argosy.proto.v1.BulkRequest;
+import io.argosy.proto.v1.BulkResponse;
+import io.argosy.proto.v1.LogPart;
+import io.argosy.proto.v1.OpenSnapshot;
+import io.argosy.proto.v1.ReadLog;
+import io.argosy.proto.v1.ReadSnapshot;
+import io.argosy.proto.v1.SnapshotOpened;
+import io.argosy.proto.v1.SnapshotPart;
+import io.argosy.proto.v1.StreamOpen;
+import io.argosy.raft.LogEntry;
+import io.argosy.raft.transport.RaftFrameCodec.BadFrameException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Converts {@link BulkTransfer} requests and responses to and from protobuf. */
+final class BulkTransferCodec {
+
+    private BulkTransferCodec() {}
+
+    static BulkRequest encode(StreamOpen open, BulkTransfer.Request request) {
+        BulkRequest.Builder out = BulkRequest.newBuilder().setOpen(open);
+        if (request instanceof BulkTransfer.OpenSnapshot) {
+            out.setOpenSnapshot(OpenSnapshot.getDefaultInstance());
+        } else if (request instanceof BulkTransfer.ReadSnapshot r) {
+            out.setReadSnapshot(ReadSnapshot.newBuilder()
+                    .setSnapshotId(r.snapshot())
+                    .setFile(r.file())
+                    .setOffset(r.offset())
+                    .setBytes(r.bytes()));
+        } else if (request instanceof BulkTransfer.ReadLog r) {
+            out.setReadLog(ReadLog.newBuilder()
+                    .setFromIndex(r.fromIndex())
+                    .setToIndex(r.toIndex())
+                    .setBytesMax(r.bytesMax()));
+        } else {
+            throw new AssertionError(request);
+        }
+        return out.build();
+    }
+
+    static BulkTransfer.Request decode(BulkRequest in) throws BadFrameException {
+        return switch (in.getRequestCase()) {
+            case OPEN_SNAPSHOT -> new BulkTransfer.OpenSnapshot();
+            case READ_SNAPSHOT -> {
+                ReadSnapshot r = in.getReadSnapshot();
+                if (r.getBytes() < 0
+                        || r.getBytes() > BulkTransfer.PART_BYTES_MAX
+                        || r.getFile() < 0
+                        || r.getOffset() < 0) {
+                    throw new BadFrameException("part of " + r.getBytes() + " bytes at " + r.getOffset());
+                }
+                yield new BulkTransfer.ReadSnapshot(r.getSnapshotId(), r.getFile(), r.getOffset(), r.getBytes());
+            }
+            case READ_LOG -> {
+                ReadLog r = in.getReadLog();
+                if (r.getBytesMax() < 0
+                        || r.getBytesMax() > BulkTransfer.PART_BYTES_MAX
+                        || r.getFromIndex() < 1
+                        || r.getToIndex() < r.getFromIndex()) {
+                    throw new BadFrameException("log from " + r.getFromIndex() + " to " + r.getToIndex());
+                }
+                yield new BulkTransfer.ReadLog(r.getFromIndex(), r.getToIndex(), r.getBytesMax());
+            }
+            case REQUEST_NOT_SET -> throw new BadFrameException("an empty or unknown bulk request");
+        };
+    }
+
+    static BulkResponse encode(BulkTransfer.Response answer) {
+        BulkResponse.Builder out = BulkResponse.newBuilder();
+        if (answer instanceof BulkTransfer.OpenedSnapshot a) {
+            out.setSnapshot(SnapshotOpened.newBuilder()
+                    .setSnapshotId(a.id())
+                    .setManifest(ByteString.copyFrom(a.manifest().duplicate())));
+        } else if (answer instanceof BulkTransfer.SnapshotChunk a) {
+            out.setPart(SnapshotPart.newBuilder()
+                    .setBytes(ByteString.copyFrom(a.bytes().duplicate()))
+                    .setCrc(a.crc()));
+        } else if (answer instanceof BulkTransfer.LogChunk a) {
+            ByteBuffer entries = ByteBuffer.allocate(
+                    a.entries().stream().mapToInt(LogEntry::frameBytes).sum());
+            for (LogEntry entry : a.entries()) {
+                entry.encodeHeader(entries);
+                entries.put(entry.payload());
+            }
+            out.setLog(LogPart.newBuilder()
+                    .setPrevTerm(a.prevTerm())
+                    .setFirstIndex(a.firstIndex())
+                    .setCommittedIndex(a.committedIndex())
+                    .setEntries(ByteString.copyFrom(entries.flip())));
+        } else if (answer instanceof BulkTransfer.Rejected a) {
+            out.setRefused(BulkRefusal.newBuilder()
+                    .setReason(
+                            switch (a.reason()) {
+                                case GONE -> BulkRefusal.Reason.GONE;
+                                case TRIMMED -> BulkRefusal.Reason.TRIMMED;
+                                case NEVER_HAD -> BulkRefusal.Reason.NEVER_HAD;
+                                case DAMAGED -> BulkRefusal.Reason.DAMAGED;
+                                case LATER -> BulkRefusal.Reason.LATER;
+                            })
+                    .setText(a.text()));
+        } else {
+            throw new AssertionError(answer);
+        }
+        return out.build();
+    }
+
+    static BulkTransfer.Response decode(BulkResponse in) throws BadFrameException {
+        return switch (in.getAnswerCase()) {
+            case SNAPSHOT ->
+                new BulkTransfer.OpenedSnapshot(
+                        in.getSnapshot().getSnapshotId(),
+                        in.getSnapshot().getManifest().asReadOnlyByteBuffer());
+            case PART ->
+                new BulkTransfer.SnapshotChunk(
+                        in.getPart().getBytes().asReadOnlyByteBuffer(),
+                        in.getPart().getCrc());
+            case LOG -> {
+                LogPart part = in.getLog();
+                yield new BulkTransfer.LogChunk(
+                        part.getPrevTerm(),
+                        part.getFirstIndex(),
+                        part.getCommittedIndex(),
+                        entries(part.getEntries().asReadOnlyByteBuffer()));
+            }
+            case REFUSED ->
+                new BulkTransfer.Rejected(
+                        switch (in.getRefused().getReason()) {
+                            case GONE -> BulkTransfer.Reason.GONE;
+                            case TRIMMED -> BulkTransfer.Reason.TRIMMED;
+                            case NEVER_HAD -> BulkTransfer.Reason.NEVER_HAD;
+                            case DAMAGED -> BulkTransfer.Reason.DAMAGED;
+                            case LATER, UNRECOGNIZED -> BulkTransfer.Reason.LATER;
+                        },
+                        in.getRefused().getText());
+            case ANSWER_NOT_SET -> throw new BadFrameException("an empty or unknown bulk response");
+        };
+    }
+
+    /** Decodes entry frames and verifies the checksums of each. */
+    private static List<LogEntry> entries(ByteBuffer frames) throws BadFrameException {
+        List<LogEntry> entries = new ArrayList<>();
+        while (frames.hasRemaining()) {
+            if (!(LogEntry.decode(frames) instanceof LogEntry.DecodeResult.Whole whole)) {
+                throw new BadFrameException("entry " + entries.size() + " of a log part is corrupt");
+            }
+            entries.add(whole.entry());
+        }
+        return entries;
+    }
+}

@@ -1,0 +1,425 @@
+package io.argosy.raft.transport;
+
+import io.argosy.proto.v1.RaftFrame;
+import io.argosy.proto.v1.StreamOpen;
+import io.argosy.raft.ReplicaId;
+import io.argosy.raft.core.RaftMessage;
+import io.argosy.wire.auth.PeerProver;
+import io.argosy.wire.name.HostPortFormat;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.Grpc;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.grpc.netty.shaded.io.netty.channel.ConnectTimeoutException;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.net.SocketAddress;
+import java.util.ArrayDeque;
+import java.util.Optional;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Maintains one outbound stream to a peer: connects, authenticates, opens the stream, and reconnects when it breaks.
+ * Each attempt uses a new channel, so that the reason for a disconnect is known. gRPC's own reconnection would hide
+ * that reason and wait a second.
+ *
+ * <p>The event loop, the log writer and network threads all send, but a gRPC call allows only one writer at a time. A
+ * monitor serializes them, because a queue would add a thread hand-off to each message. The monitor is held only while
+ * one message is copied into network buffers, and never while calling {@link StreamListener}.
+ */
+final class OutboundPeerStream {
+
+    private static final Logger log = LoggerFactory.getLogger(OutboundPeerStream.class);
+
+    private static final long BACKOFF_MIN_MILLIS = 20;
+    private static final long BACKOFF_MAX_MILLIS = 500;
+    private static final int PROBE_MILLIS = 100;
+    private static final int READY_BYTES = 256 << 10;
+
+    /** The trailer that marks a rejection because the caller is a duplicate of the replica that it claims to be. */
+    static final Metadata.Key<String> COPY = Metadata.Key.of("argosy-copy", Metadata.ASCII_STRING_MARSHALLER);
+
+    /** Callbacks for the stream's state changes, invoked without holding a lock. */
+    interface StreamListener {
+        /**
+         * Called when the peer has accepted the stream.
+         *
+         * @param incarnation the incarnation ID of the peer's process, or 0 if it reports none
+         */
+        void opened(long session, long incarnation);
+
+        /** Called when an open stream has broken. */
+        void broke();
+
+        /** Called when a connection is refused, because no process listens at the peer's address. */
+        void refused();
+
+        /** Called when the peer rejects this process as a duplicate that runs on a copy of another store. */
+        void rejectedAsCopy(String reason);
+
+        /** Called when the peer rejects this process because of a different secret, group or version. */
+        void rejected(String reason);
+
+        long nextSession();
+
+        StreamOpen opening(long session);
+    }
+
+    /** The connection resources that all streams of a transport share. */
+    record ConnectionContext(
+            ScheduledExecutorService timer, PeerProver prover, RandomGenerator random, int inboundBytesMax) {}
+
+    private final ReplicaId peer;
+    private final InetSocketAddress address;
+    private final PeerStreamKind kind;
+    private final MethodDescriptor<OutboundRaftFrame, RaftFrame> method;
+    private final ConnectionContext dialing;
+    private final StreamListener events;
+    private final long queueBytesMax;
+
+    private Optional<ConnectionAttempt> current = Optional.empty();
+    private long backoffMillis;
+    private boolean closed;
+    private String lastReason = "";
+
+    /**
+     * Creates a stream that is not connected yet.
+     *
+     * @param queueBytesMax the limit of the send queue; the stream reconnects when it is exceeded
+     */
+    OutboundPeerStream(
+            ReplicaId peer,
+            InetSocketAddress address,
+            PeerStreamKind kind,
+            ConnectionContext dialing,
+            long queueBytesMax,
+            StreamListener events) {
+        this.peer = peer;
+        this.address = address;
+        this.kind = kind;
+        this.method = kind.method();
+        this.dialing = dialing;
+        this.queueBytesMax = queueBytesMax;
+        this.events = events;
+    }
+
+    void dial() {
+        ConnectionAttempt attempt;
+        synchronized (this) {
+            if (closed) {
+                return;
+            }
+            attempt = new ConnectionAttempt(dialing.prover().connect(address, dialing.inboundBytesMax()));
+            current = Optional.of(attempt);
+        }
+        var unused = dialing.prover().prove(attempt.channel).whenComplete((proved, failure) -> {
+            if (failure == null) {
+                attempt.open();
+            } else {
+                attempt.ended(failure);
+            }
+        });
+    }
+
+    /** Sends the message, or drops it if the stream is not open. */
+    void send(RaftMessage message) {
+        Optional<ConnectionAttempt> attempt;
+        synchronized (this) {
+            attempt = current;
+        }
+        attempt.ifPresent(a -> a.send(message));
+    }
+
+    /** Returns the channel of the open stream, for requests that are as small as the stream's messages. */
+    Optional<ManagedChannel> connection() {
+        Optional<ConnectionAttempt> attempt;
+        synchronized (this) {
+            attempt = current;
+        }
+        return attempt.filter(ConnectionAttempt::isOpen).map(a -> a.channel);
+    }
+
+    /** Closes the connection after the messages already written have been sent. */
+    void close() {
+        Optional<ConnectionAttempt> attempt;
+        synchronized (this) {
+            closed = true;
+            attempt = current;
+        }
+        attempt.ifPresent(ConnectionAttempt::finish);
+    }
+
+    void awaitClosed(long timeoutMillis) throws InterruptedException {
+        Optional<ConnectionAttempt> attempt;
+        synchronized (this) {
+            attempt = current;
+        }
+        if (attempt.isPresent()) {
+            ManagedChannel channel = attempt.get().channel;
+            if (!channel.awaitTermination(timeoutMillis, TimeUnit.MILLISECONDS)) {
+                channel.shutdownNow();
+                channel.awaitTermination(1, TimeUnit.SECONDS);
+            }
+        }
+    }
+
+    private void redial(Status status, boolean wasOpen, Optional<SocketAddress> knockAt) {
+        long delayMillis;
+        synchronized (this) {
+            if (closed) {
+                return;
+            }
+            current = Optional.empty();
+            if (wasOpen) {
+                // Reconnect immediately: a refused connection distinguishes a dead peer from a broken stream.
+                backoffMillis = 0;
+                delayMillis = 0;
+            } else {
+                backoffMillis = Math.min(BACKOFF_MAX_MILLIS, Math.max(BACKOFF_MIN_MILLIS, backoffMillis * 2));
+                delayMillis = backoffMillis - dialing.random().nextLong(backoffMillis / 4 + 1);
+            }
+            logFailure(status, wasOpen);
+        }
+        try {
+            knockAt.ifPresent(peerAddress -> dialing.timer().execute(() -> probe(peerAddress)));
+            var unused = dialing.timer().schedule(this::dial, delayMillis, TimeUnit.MILLISECONDS);
+        } catch (RejectedExecutionException e) {
+            log.debug("not redialing, the transport is closed peer={} kind={}", peer, kind);
+        }
+    }
+
+    /**
+     * Checks with a plain socket whether a process still listens at the address. A gRPC channel takes ten times as
+     * long.
+     */
+    private void probe(SocketAddress peerAddress) {
+        try (Socket socket = new Socket()) {
+            socket.connect(peerAddress, PROBE_MILLIS);
+        } catch (IOException e) {
+            // Other errors do not show whether the process is alive. The reconnect reports them.
+            if (isRefusal(e)) {
+                events.refused();
+            }
+        }
+    }
+
+    /** Logs a connection failure only when its reason changes, so that a long outage produces one line. */
+    private void logFailure(Status status, boolean wasOpen) {
+        String reason = status.getCode() + " " + status.getDescription();
+        if (!wasOpen && reason.equals(lastReason)) {
+            return;
+        }
+        lastReason = reason;
+        boolean refused = status.getCode() == Status.Code.UNAUTHENTICATED
+                || status.getCode() == Status.Code.PERMISSION_DENIED
+                || status.getCode() == Status.Code.UNIMPLEMENTED;
+        if (!refused) {
+            log.info(
+                    "no stream to peer={} address={} kind={} wasOpen={} reason={}",
+                    peer,
+                    where(),
+                    kind,
+                    wasOpen,
+                    reason);
+        } else {
+            events.rejected(reason);
+            log.warn(
+                    "no stream, this replica or the peer is misconfigured peer={} address={} kind={} reason={}",
+                    peer,
+                    where(),
+                    kind,
+                    reason);
+        }
+    }
+
+    /**
+     * Formats the address as host:port. Its toString() would say "unresolved", because each connection resolves it
+     * anew.
+     */
+    private String where() {
+        return HostPortFormat.text(address);
+    }
+
+    /**
+     * Returns whether the connection was refused, judging by the exception type because messages are localized. A
+     * kernel connect timeout has the same type, but no connection attempt here waits that long.
+     */
+    private static boolean isRefusal(@Nullable Throwable failure) {
+        for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+            if (cause instanceof ConnectException) {
+                return !(cause instanceof ConnectTimeoutException);
+            }
+        }
+        return false;
+    }
+
+    /** One connection attempt and its stream, from connecting until it ends. */
+    private final class ConnectionAttempt extends ClientCall.Listener<RaftFrame> {
+
+        private final ManagedChannel channel;
+        private final ArrayDeque<OutboundRaftFrame> queue = new ArrayDeque<>();
+        private Optional<ClientCall<OutboundRaftFrame, RaftFrame>> call = Optional.empty();
+        private long queueBytes;
+        private boolean flushing;
+        private boolean open;
+        private Optional<SocketAddress> connectedTo = Optional.empty();
+        private boolean ended;
+        private long session;
+
+        ConnectionAttempt(ManagedChannel channel) {
+            this.channel = channel;
+        }
+
+        synchronized void open() {
+            if (ended) {
+                return;
+            }
+            session = events.nextSession();
+            ClientCall<OutboundRaftFrame, RaftFrame> started =
+                    channel.newCall(method, CallOptions.DEFAULT.withOnReadyThreshold(READY_BYTES));
+            call = Optional.of(started);
+            started.start(this, new Metadata());
+            started.request(1);
+            started.sendMessage(OutboundRaftFrame.of(
+                    RaftFrame.newBuilder().setOpen(events.opening(session)).build()));
+        }
+
+        synchronized boolean isOpen() {
+            return open && !ended;
+        }
+
+        void send(RaftMessage message) {
+            boolean overflow;
+            synchronized (this) {
+                if (!open || ended) {
+                    return;
+                }
+                OutboundRaftFrame frame = OutboundRaftFrame.of(message);
+                overflow = queueBytes > 0 && queueBytes + frame.sizeBytes() > queueBytesMax;
+                if (!overflow) {
+                    queue.add(frame);
+                    queueBytes += frame.sizeBytes();
+                    flush();
+                }
+            }
+            if (overflow) {
+                ended(Status.RESOURCE_EXHAUSTED
+                        .withDescription("more than " + queueBytesMax + " bytes are queued for sending")
+                        .asRuntimeException());
+            }
+        }
+
+        /**
+         * Sends the queued frames. The flag prevents reentry, because a write may call {@link #onReady} on this thread.
+         */
+        private void flush() {
+            if (flushing || call.isEmpty()) {
+                return;
+            }
+            flushing = true;
+            try {
+                ClientCall<OutboundRaftFrame, RaftFrame> stream = call.get();
+                while (!queue.isEmpty() && stream.isReady()) {
+                    OutboundRaftFrame frame = queue.remove();
+                    queueBytes -= frame.sizeBytes();
+                    stream.sendMessage(frame);
+                }
+            } finally {
+                flushing = false;
+            }
+        }
+
+        @Override
+        public synchronized void onReady() {
+            if (open && !ended) {
+                flush();
+            }
+        }
+
+        /** Handles the only message that the peer sends on this stream: the acknowledgement of its opening. */
+        @Override
+        public void onMessage(RaftFrame frame) {
+            synchronized (this) {
+                if (open || ended) {
+                    return;
+                }
+                if (frame.hasOpen() && frame.getOpen().getFromId() == peer.value()) {
+                    open = true;
+                    connectedTo = call.map(stream -> stream.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
+                }
+                call.ifPresent(stream -> stream.request(1));
+            }
+            if (!open) {
+                ended(Status.FAILED_PRECONDITION
+                        .withDescription("replica " + frame.getOpen().getFromId() + " responds at " + where()
+                                + ", where replica " + peer + " is expected")
+                        .asRuntimeException());
+                return;
+            }
+            synchronized (OutboundPeerStream.this) {
+                backoffMillis = 0;
+                lastReason = "";
+            }
+            log.info("stream to peer is open peer={} address={} kind={} session={}", peer, where(), kind, session);
+            events.opened(session, frame.getOpen().getIncarnation());
+        }
+
+        @Override
+        public void onClose(Status status, Metadata trailers) {
+            ended((status.isOk() ? Status.UNAVAILABLE.withDescription("the peer closed the stream") : status)
+                    .asRuntimeException(trailers));
+        }
+
+        void ended(Throwable failure) {
+            boolean wasOpen;
+            Optional<SocketAddress> knockAt;
+            synchronized (this) {
+                if (ended) {
+                    return;
+                }
+                ended = true;
+                wasOpen = open;
+                knockAt = connectedTo;
+                queue.clear();
+                queueBytes = 0;
+            }
+            channel.shutdownNow();
+            Throwable cause =
+                    failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
+            Status status = Status.fromThrowable(cause);
+            if (wasOpen) {
+                events.broke();
+            }
+            if (isRefusal(status.getCause())) {
+                events.refused();
+            }
+            Metadata trailers = Status.trailersFromThrowable(cause);
+            if (trailers != null && trailers.containsKey(COPY)) {
+                events.rejectedAsCopy(String.valueOf(status.getDescription()));
+            }
+            redial(status, wasOpen, knockAt);
+        }
+
+        void finish() {
+            synchronized (this) {
+                if (!ended) {
+                    ended = true;
+                    call.ifPresent(ClientCall::halfClose);
+                }
+            }
+            channel.shutdown();
+        }
+    }
+}

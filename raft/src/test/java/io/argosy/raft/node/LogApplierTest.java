@@ -1,0 +1,124 @@
+package io.argosy.raft.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.raft.EntryType;
+import io.argosy.raft.LogEntry;
+import io.argosy.raft.RaftConfig;
+import io.argosy.raft.storage.FaultyDisk;
+import io.argosy.raft.storage.LocalStore;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.SplittableRandom;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class LogApplierTest {
+
+    private final AtomicInteger wakes = new AtomicInteger();
+    private final ListMachine machine = new ListMachine();
+    private LocalStore store;
+    private LogApplier applier;
+
+    @BeforeEach
+    void open() throws IOException {
+        FaultyDisk disk = new FaultyDisk(new SplittableRandom(1));
+        store = LocalStore.openStepped(disk, Path.of("/store"), RaftConfig.StorageConfig.DEFAULT, UUID::randomUUID);
+        LogTailCache tail = new LogTailCache(Long.MAX_VALUE);
+        tail.add(
+                LongStream.rangeClosed(1, 9)
+                        .mapToObj(index -> LogEntry.of(index, 1, EntryType.COMMAND, ByteBuffer.allocate(10)))
+                        .toList(),
+                0);
+        applier = new LogApplier(machine, 0, tail, store.log(), () -> {}, wakes::incrementAndGet);
+    }
+
+    @AfterEach
+    void close() throws IOException {
+        store.close();
+    }
+
+    /** Steps until there is nothing to do now. */
+    private long work() {
+        long waitNanos = applier.step();
+        while (waitNanos == 0) {
+            waitNanos = applier.step();
+        }
+        return waitNanos;
+    }
+
+    @Test
+    void entriesForWhichNobodyWaitsGather() {
+        applier.applyUpTo(1, false);
+        assertThat(wakes).hasValue(1);
+        assertThat(work()).isBetween(1L, TimeUnit.MILLISECONDS.toNanos(5));
+        assertThat(applier.appliedIndex()).isEqualTo(1);
+
+        applier.applyUpTo(2, false);
+        applier.applyUpTo(3, false);
+        assertThat(wakes).hasValue(1);
+        assertThat(applier.hasWork()).isFalse();
+
+        work(); // The time is over.
+        assertThat(applier.appliedIndex()).isEqualTo(3);
+        assertThat(work()).isEqualTo(TimeUnit.SECONDS.toNanos(1));
+        applier.applyUpTo(4, false);
+        assertThat(wakes).hasValue(2);
+        assertThat(applier.hasWork()).isTrue();
+    }
+
+    @Test
+    void whatIsAwaitedIsAppliedAtOnce() {
+        applier.applyUpTo(1, false);
+        work();
+        applier.applyUpTo(2, true);
+        assertThat(wakes).hasValue(2);
+        assertThat(applier.hasWork()).isTrue();
+
+        work();
+        applier.applyUpTo(3, false);
+        work();
+        CompletableFuture<Long> read = new CompletableFuture<>();
+        applier.await(5, read);
+        assertThat(applier.hasWork()).isFalse();
+        applier.applyUpTo(5, false);
+        assertThat(applier.hasWork()).isTrue();
+        work();
+        assertThat(read).isCompletedWithValue(5L);
+    }
+
+    @Test
+    void aRunThatFindsNoRoomComesAgainBeforeAnythingElse() {
+        machine.full(true);
+        applier.applyUpTo(2, true);
+        assertThat(work()).isEqualTo(TimeUnit.SECONDS.toNanos(1));
+        assertThat(applier.appliedIndex()).isZero();
+
+        applier.applyUpTo(5, true);
+        assertThat(applier.hasWork()).isFalse();
+        work();
+        assertThat(machine.refusedRuns()).containsExactly("1 to 2", "1 to 2");
+
+        machine.full(false);
+        work();
+        assertThat(applier.appliedIndex()).isEqualTo(5);
+        assertThat(machine.commands()).hasSize(5);
+    }
+
+    @Test
+    void whatFindsNoRoomHoldsUpNoStop() {
+        machine.full(true);
+        applier.applyUpTo(2, true);
+        work();
+
+        applier.finish();
+        assertThat(applier.step()).isEqualTo(SteppedWorker.ENDED);
+    }
+}

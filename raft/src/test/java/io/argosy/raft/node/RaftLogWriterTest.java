@@ -1,0 +1,247 @@
+package io.argosy.raft.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.raft.EntryType;
+import io.argosy.raft.LogEntry;
+import io.argosy.raft.Membership;
+import io.argosy.raft.RaftConfig;
+import io.argosy.raft.ReplicaId;
+import io.argosy.raft.core.HardState;
+import io.argosy.raft.core.LogEnd;
+import io.argosy.raft.core.RaftOutput.PersistRequest;
+import io.argosy.raft.storage.FaultyDisk;
+import io.argosy.raft.storage.LocalStore;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.SplittableRandom;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** What the writer reports as persisted survives a loss of power right after the report (D3). */
+class RaftLogWriterTest {
+
+    private static final Path FOLDER = Path.of("/group");
+    private static final RaftConfig CONFIG = config(RaftConfig.StorageConfig.DEFAULT);
+
+    private static RaftConfig config(RaftConfig.StorageConfig storage) {
+        return new RaftConfig(
+                "g",
+                new ReplicaId(1),
+                Map.of(new ReplicaId(1), InetSocketAddress.createUnresolved("localhost", 1)),
+                InetSocketAddress.createUnresolved("localhost", 1),
+                FOLDER,
+                RaftConfig.ElectionTiming.DEFAULT,
+                RaftConfig.ReplicationLimits.DEFAULT,
+                storage);
+    }
+
+    private static LocalStore open(FaultyDisk disk, SplittableRandom random) throws IOException {
+        return LocalStore.openStepped(
+                disk, FOLDER, CONFIG.storage(), () -> new UUID(random.nextLong(), random.nextLong()));
+    }
+
+    private static PersistRequest write(long index) {
+        return write(index, 700);
+    }
+
+    private static PersistRequest write(long index, int payloadBytes) {
+        LogEntry entry = LogEntry.of(index, 1, EntryType.COMMAND, ByteBuffer.wrap(new byte[payloadBytes]));
+        return new PersistRequest(index, 1, Optional.empty(), OptionalLong.empty(), 0, List.of(entry), List.of());
+    }
+
+    private static RaftLogWriter writer(FaultyDisk disk, LocalStore store) throws IOException {
+        return writer(CONFIG, disk, store);
+    }
+
+    private static RaftLogWriter writer(RaftConfig config, FaultyDisk disk, LocalStore store) throws IOException {
+        MemoryNetwork network = new MemoryNetwork();
+        return new RaftLogWriter(
+                config,
+                disk,
+                store,
+                network.transport(CONFIG.self()),
+                () -> 1,
+                new RaftLogWriter.WriterListener() {
+                    @Override
+                    public void persisted() {
+                        // Asked for below.
+                    }
+
+                    @Override
+                    public void adopted(Membership membership, CompletableFuture<Void> answer) {
+                        throw new AssertionError("nothing was adopted");
+                    }
+
+                    @Override
+                    public void trimmed() {
+                        // The log tells.
+                    }
+                },
+                () -> {});
+    }
+
+    private static RaftLogWriter writerThatDidNotSync(FaultyDisk disk, LocalStore store) throws IOException {
+        RaftLogWriter writer = writer(disk, store);
+        writer.async(true);
+        writer.persist(write(1));
+        writer.step();
+        return writer;
+    }
+
+    @Test
+    void whatIsPersistedBehindTheEndOfAsynchronousFlushesSurvivesALossOfPower() throws IOException {
+        for (int seed = 0; seed < 20; seed++) {
+            SplittableRandom random = new SplittableRandom(seed);
+            FaultyDisk disk = new FaultyDisk(random);
+            RaftLogWriter writer = writerThatDidNotSync(disk, open(disk, random));
+            assertThat(writer.persistedSequence()).isEqualTo(1);
+
+            writer.async(false);
+            writer.persist(write(2));
+            writer.step();
+            assertThat(writer.persistedSequence()).isEqualTo(2);
+
+            try (LocalStore left = open(disk.crash(), random)) {
+                assertThat(left.log().lastIndex()).as("seed %d", seed).isEqualTo(2);
+                assertThat(left.log().damage()).as("seed %d", seed).isEmpty();
+                assertThat(left.hardState().reached()).as("seed %d", seed).isEqualTo(LogEnd.NONE);
+            }
+        }
+    }
+
+    private static LocalStore trimmedStore(FaultyDisk disk, RaftConfig.StorageConfig storage) throws IOException {
+        SplittableRandom random = new SplittableRandom(1);
+        LocalStore store =
+                LocalStore.openStepped(disk, FOLDER, storage, () -> new UUID(random.nextLong(), random.nextLong()));
+        for (int i = 1; i <= 40; i++) {
+            store.log().append(write(i).entries());
+            store.log().sync();
+        }
+        store.log().trim(30);
+        return store;
+    }
+
+    /** It is there that they are needed: such a log is trimmed and goes on all the time. */
+    @Test
+    void aLogAtItsLimitKeepsFilesForLater() throws IOException {
+        FaultyDisk disk = new FaultyDisk(new SplittableRandom(1));
+        RaftConfig.StorageConfig limited = new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 16 << 10, 20 << 10);
+        LocalStore store = trimmedStore(disk, limited);
+
+        RaftLogWriter writer = writer(config(limited), disk, store);
+
+        assertThat(writer.rejection(16 << 10)).isPresent();
+        assertThat(disk.list(FOLDER)).anyMatch(name -> name.endsWith(".spare"));
+        store.close();
+    }
+
+    @Test
+    void filesThatAreKeptForLaterGoBeforeAWriteWaitsForSpace() throws IOException {
+        FaultyDisk disk = new FaultyDisk(new SplittableRandom(1));
+        LocalStore store = trimmedStore(disk, new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 16 << 10, 0));
+        RaftLogWriter writer = writer(disk, store);
+        assertThat(disk.list(FOLDER)).anyMatch(name -> name.endsWith(".spare"));
+
+        disk.fill(0);
+        writer.persist(write(41));
+        writer.step();
+
+        assertThat(writer.persistedSequence()).isEqualTo(41);
+        assertThat(disk.list(FOLDER)).noneMatch(name -> name.endsWith(".spare"));
+        store.close();
+    }
+
+    /** R5: a crash must not leave an entry of a term that the hard state does not know. */
+    @Test
+    @Tag("R5")
+    void aTermIsOnDiskBeforeItsFirstEntryWhereverThePowerFails() throws IOException {
+        for (int seed = 0; seed < 10; seed++) {
+            boolean finished = false;
+            for (int cut = 1; !finished; cut++) {
+                SplittableRandom random = new SplittableRandom(seed * 100L + cut);
+                FaultyDisk disk = new FaultyDisk(random);
+                RaftLogWriter writer = writer(disk, open(disk, random));
+                Optional<HardState> hardState = Optional.of(new HardState(1, Optional.empty()));
+                List<LogEntry> entries = write(1).entries();
+                writer.persist(new PersistRequest(1, 1, hardState, OptionalLong.empty(), 0, entries, List.of()));
+                disk.losePowerAt(cut);
+                try {
+                    writer.step();
+                    finished = writer.persistedSequence() == 1;
+                } catch (DiskFailure e) {
+                    // The power is gone.
+                }
+
+                try (LocalStore left = open(disk.crash(), random)) {
+                    assertThat(left.hardState().term())
+                            .as("seed %d, operation %d", seed, cut)
+                            .isGreaterThanOrEqualTo(left.log().lastIndex());
+                }
+            }
+        }
+    }
+
+    @Test
+    void lossOfPowerBehindAnAsynchronousWriteIsNoticed() throws IOException {
+        for (int seed = 0; seed < 20; seed++) {
+            SplittableRandom random = new SplittableRandom(seed);
+            FaultyDisk disk = new FaultyDisk(random);
+            writerThatDidNotSync(disk, open(disk, random));
+
+            try (LocalStore left = open(disk.crash(), random)) {
+                assertThat(left.hardState().reached().isUnknown())
+                        .as("seed %d", seed)
+                        .isTrue();
+            }
+        }
+    }
+
+    @Test
+    void whatCameBeforeATrimSurvivesALossOfPowerAfterIt() throws IOException {
+        for (int seed = 0; seed < 20; seed++) {
+            SplittableRandom random = new SplittableRandom(seed);
+            FaultyDisk disk = new FaultyDisk(random);
+            RaftLogWriter writer = writerThatDidNotSync(disk, open(disk, random));
+            writer.persist(write(2));
+            writer.step();
+
+            writer.trim(1);
+            writer.step();
+
+            try (LocalStore left = open(disk.crash(), random)) {
+                assertThat(left.log().lastIndex()).as("seed %d", seed).isEqualTo(2);
+                assertThat(left.log().damage()).as("seed %d", seed).isEmpty();
+            }
+        }
+    }
+
+    @Test
+    void muchThatIsNotSyncedIsSyncedBeforeItsTime() throws IOException {
+        for (int seed = 0; seed < 5; seed++) {
+            SplittableRandom random = new SplittableRandom(seed);
+            FaultyDisk disk = new FaultyDisk(random);
+            RaftLogWriter writer = writer(disk, open(disk, random));
+            writer.async(true);
+
+            for (int index = 1; index <= 4; index++) {
+                writer.persist(write(index, 1 << 20));
+                writer.step();
+            }
+            assertThat(writer.persistedSequence()).isEqualTo(4);
+            writer.step();
+
+            try (LocalStore left = open(disk.crash(), random)) {
+                assertThat(left.log().lastIndex()).as("seed %d", seed).isEqualTo(4);
+            }
+        }
+    }
+}

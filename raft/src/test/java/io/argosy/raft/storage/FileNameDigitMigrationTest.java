@@ -1,0 +1,184 @@
+package io.argosy.raft.storage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.argosy.raft.EntryType;
+import io.argosy.raft.LogEntry;
+import io.argosy.raft.RaftConfig;
+import io.argosy.raft.storage.FaultyDisk.PowerLostException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Log files that older programs named where the language of the system has other digits. */
+class FileNameDigitMigrationTest {
+
+    private static final Path FOLDER = Path.of("/store");
+    private static final RaftConfig.StorageConfig CONFIG =
+            new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 16 << 10, 0);
+    private static final char PERSIAN = '\u06F0';
+    private static final char ARABIC = '\u0660';
+    private static final int ENTRIES = 40;
+
+    private FaultyDisk disk = new FaultyDisk(new Random(3));
+
+    private static LocalStore open(Disk disk, Path folder) throws IOException {
+        Random random = new Random(4);
+        return LocalStore.openStepped(disk, folder, CONFIG, () -> new UUID(random.nextLong(), random.nextLong()));
+    }
+
+    private static void write(Disk disk, Path folder) throws IOException {
+        try (LocalStore store = open(disk, folder)) {
+            for (long i = 1; i <= ENTRIES; i++) {
+                store.log().append(List.of(entry(i)));
+                store.log().sync();
+            }
+        }
+    }
+
+    private static LogEntry entry(long index) {
+        return LogEntry.of(
+                index,
+                1 + index / 10,
+                EntryType.COMMAND,
+                ByteBuffer.allocate(1500).putLong(0, index));
+    }
+
+    /** The first files of the log, and what belongs to them. */
+    private static void rename(Disk disk, Path folder, char zero, long lastIndex) throws IOException {
+        for (String name : disk.list(folder)) {
+            if (name.matches("\\d{20}\\..*") && Long.parseLong(name.substring(0, 20)) <= lastIndex) {
+                disk.rename(folder.resolve(name), folder.resolve(inDigits(name, zero)));
+            }
+        }
+        disk.syncDirectory(folder);
+    }
+
+    private static String inDigits(String name, char zero) {
+        StringBuilder result = new StringBuilder();
+        name.chars().forEach(one -> result.append((char) (one >= '0' && one <= '9' ? one - '0' + zero : one)));
+        return result.toString();
+    }
+
+    private static void assertWhole(Disk disk, Path folder) throws IOException {
+        try (LocalStore store = open(disk, folder)) {
+            assertThat(store.log().damage()).isEmpty();
+            assertThat(store.log().firstIndex()).isEqualTo(1);
+            assertThat(store.log().lastIndex()).isEqualTo(ENTRIES);
+            assertThat(LongStream.rangeClosed(1, ENTRIES).mapToObj(i -> read(store, i)))
+                    .allSatisfy(entry -> assertThat(entry.payload())
+                            .isEqualTo(entry(entry.index()).payload()));
+        }
+        assertThat(disk.list(folder)).allMatch(name -> name.matches("\\p{ASCII}+"));
+    }
+
+    private static LogEntry read(LocalStore store, long index) {
+        try {
+            return store.log().read(index, 1).get(0);
+        } catch (IOException e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(chars = {PERSIAN, ARABIC})
+    void aLogIsReadWhole(char zero) throws IOException {
+        write(disk, FOLDER);
+        rename(disk, FOLDER, zero, ENTRIES);
+
+        assertWhole(disk, FOLDER);
+    }
+
+    @ParameterizedTest
+    @ValueSource(chars = {PERSIAN, ARABIC})
+    void aLogIsReadWholeIfTheLanguageChangedInTheMiddle(char zero) throws IOException {
+        write(disk, FOLDER);
+        rename(disk, FOLDER, zero, ENTRIES / 2);
+
+        assertWhole(disk, FOLDER);
+    }
+
+    @Test
+    void aLogIsReadWholeAfterAnOlderProgramFailedToStart() throws IOException {
+        write(disk, FOLDER);
+        rename(disk, FOLDER, PERSIAN, ENTRIES / 2);
+        SegmentedLog.LogDirectory files = new SegmentedLog.LogDirectory(
+                disk,
+                FOLDER,
+                CONFIG.segmentBytes(),
+                () -> 5,
+                new SpareSegmentPool(disk, FOLDER, CONFIG.segmentBytes()));
+        try (SegmentedLog mixed = SegmentedLog.open(files, Optional.empty())) {
+            assertThat(mixed.damage()).isNotEmpty();
+        }
+
+        assertWhole(disk, FOLDER);
+    }
+
+    @Test
+    void powerMayBeLostWhileFilesAreRenamed() throws IOException {
+        write(disk, FOLDER);
+        rename(disk, FOLDER, PERSIAN, ENTRIES / 2);
+        FaultyDisk before = disk;
+        boolean lost = true;
+        for (int operation = 1; lost; operation++) {
+            disk = before.copy();
+            disk.losePowerAt(operation);
+            try {
+                FileNameDigitMigration.restore(disk, FOLDER);
+                lost = false;
+            } catch (PowerLostException e) {
+                assertWhole(disk.crash(), FOLDER);
+            }
+            assertThat(operation).isLessThan(100);
+        }
+    }
+
+    @Test
+    void twoFilesOfTheSamePlaceAreForAnOperator() throws IOException {
+        write(disk, FOLDER);
+        String name = LogSegment.name(1) + LogSegment.SUFFIX;
+        try (Disk.DiskFile file = disk.open(FOLDER.resolve(inDigits(name, PERSIAN)), true)) {
+            file.write(new ByteBuffer[] {ByteBuffer.wrap(disk.content(FOLDER.resolve(name)))}, 1, 0);
+        }
+
+        assertThatThrownBy(() -> open(disk, FOLDER))
+                .isInstanceOf(CorruptStoreException.class)
+                .hasMessageContaining(name + " exists twice");
+    }
+
+    /** Java cannot even write such names there. */
+    @Test
+    void filesAreFoundWhereTheLanguageHasAsciiAlone(@TempDir Path folder) throws Exception {
+        FileSystemDisk real = new FileSystemDisk();
+        write(real, folder);
+        rename(real, folder, PERSIAN, ENTRIES / 2);
+        ProcessBuilder builder = new ProcessBuilder(
+                        ProcessHandle.current().info().command().orElseThrow(),
+                        "-cp",
+                        System.getProperty("java.class.path"),
+                        FileNameDigitMigrationTest.class.getName(),
+                        folder.toString())
+                .inheritIO();
+        builder.environment().put("LC_ALL", "C");
+        Process other = builder.start();
+
+        assertThat(other.waitFor(60, TimeUnit.SECONDS)).isTrue();
+        assertThat(other.exitValue()).isZero();
+    }
+
+    public static void main(String[] args) throws IOException {
+        assertWhole(new FileSystemDisk(), Path.of(args[0]));
+    }
+}

@@ -1,0 +1,317 @@
+package io.argosy.raft.storage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.raft.EntryType;
+import io.argosy.raft.LogEntry;
+import io.argosy.raft.RaftConfig;
+import io.argosy.raft.RaftStatus.CorruptRange;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.UUID;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** New segments in the files of trimmed ones: what those held never counts again. */
+@Tag("R33")
+class SpareSegmentPoolTest {
+
+    private static final Path FOLDER = Path.of("/store");
+    private static final int SEGMENT_BYTES = 20 << 10;
+
+    private final Random random = new Random(5);
+    private FaultyDisk disk = new FaultyDisk(random);
+
+    private LocalStore open() throws IOException {
+        RaftConfig.StorageConfig config = new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, SEGMENT_BYTES, 0);
+        return LocalStore.openStepped(disk, FOLDER, config, () -> new UUID(random.nextLong(), random.nextLong()));
+    }
+
+    /** Of equal size everywhere: in a file that is used again new records begin where old ones did. */
+    private static void append(LocalStore store, int count) throws IOException {
+        for (int i = 0; i < count; i++) {
+            long index = store.log().lastIndex() + 1;
+            byte[] payload = new byte[900];
+            new Random(index).nextBytes(payload);
+            store.log().append(List.of(LogEntry.of(index, 1, EntryType.COMMAND, ByteBuffer.wrap(payload))));
+            store.log().sync();
+        }
+    }
+
+    private static void check(LocalStore store) throws IOException {
+        for (long index = store.log().firstIndex(); index <= store.log().lastIndex(); index++) {
+            byte[] payload = new byte[900];
+            new Random(index).nextBytes(payload);
+            assertThat(store.log().read(index, 1).get(0).payload()).isEqualTo(ByteBuffer.wrap(payload));
+        }
+        assertThat(store.log().damage()).isEmpty();
+    }
+
+    private List<String> files(String suffix) {
+        return disk.list(FOLDER).stream().filter(name -> name.endsWith(suffix)).toList();
+    }
+
+    /** The last segment is begun in a file that was used before. */
+    private LocalStore openAndGoRound() throws IOException {
+        LocalStore store = open();
+        append(store, 40);
+        store.log().trim(30);
+        while (files(SpareSegmentPool.SUFFIX).size() > 2) {
+            store.maintain();
+        }
+        String active = lastLog();
+        while (lastLog().equals(active)) {
+            append(store, 1);
+        }
+        assertThat(files(SpareSegmentPool.SUFFIX)).hasSize(1);
+        return store;
+    }
+
+    private String lastLog() {
+        List<String> logs = files(LogSegment.SUFFIX);
+        return logs.get(logs.size() - 1);
+    }
+
+    @Test
+    void aNewSegmentTakesOverATrimmedFileWithItsBlocks() throws IOException {
+        LocalStore store = openAndGoRound();
+        int size = disk.content(FOLDER.resolve(lastLog())).length;
+        assertThat(size).isGreaterThan(SEGMENT_BYTES / 2);
+
+        append(store, 3);
+
+        assertThat(disk.content(FOLDER.resolve(lastLog()))).hasSize(size);
+        check(store);
+        store.close();
+    }
+
+    /** Old records begin where new ones do, and say that the bytes before them were synced. */
+    @Test
+    void aRecordOfAnOlderLifeIsNoEvidence() throws IOException {
+        LocalStore store = openAndGoRound();
+        for (int i = 0; i < 5; i++) {
+            append(store, 1);
+            FaultyDisk before = disk;
+            disk = before.copy(); // as after a kill
+
+            LocalStore again = open();
+
+            assertThat(again.log().lastIndex()).isEqualTo(store.log().lastIndex());
+            check(again);
+            append(again, 2);
+            check(again);
+            again.close();
+            disk = before;
+        }
+        store.close();
+    }
+
+    /** The reader would find other entries in the file, and report them as damage. */
+    @Test
+    void aFileThatSomebodyReadsIsNotUsedAgain() throws IOException {
+        LocalStore store = open();
+        append(store, 40);
+        LogVerifier reading = store.beginCheck();
+        reading.step(1);
+
+        store.log().trim(12);
+
+        assertThat(store.log().firstIndex()).isGreaterThan(1);
+        assertThat(files(SpareSegmentPool.SUFFIX)).isEmpty();
+        append(store, 40);
+        while (!reading.isDone()) {
+            reading.step(1 << 20);
+        }
+        check(store);
+        store.close();
+    }
+
+    /** A device may hold up all writes while it takes back the blocks of a large file. */
+    @Test
+    void whatIsTooMuchIsGivenBackLittleByLittle() throws IOException {
+        disk.createDirectories(FOLDER);
+        for (int i = 0; i < 4; i++) {
+            try (Disk.DiskFile file = disk.open(FOLDER.resolve(i + SpareSegmentPool.SUFFIX), true)) {
+                file.write(new ByteBuffer[] {ByteBuffer.allocate(1)}, 1, SpareSegmentPool.CUT_BYTES * 5 / 2 - 1);
+            }
+        }
+        SpareSegmentPool spares = new SpareSegmentPool(disk, FOLDER, SEGMENT_BYTES);
+        long before = spares.sizeBytes();
+        assertThat(before).isEqualTo(SpareSegmentPool.CUT_BYTES * 10);
+        assertThat(spares.cutSurplus(4, 0, Long.MAX_VALUE)).isFalse();
+
+        for (int files = 3; files >= 2; files--) {
+            for (int step = 0; step < 3; step++) {
+                assertThat(spares.cutSurplus(2, 0, Long.MAX_VALUE)).isTrue();
+                assertThat(before - spares.sizeBytes()).isBetween(1L, SpareSegmentPool.CUT_BYTES);
+                assertThat(spareBytesOnDisk()).isEqualTo(spares.sizeBytes());
+                before = spares.sizeBytes();
+            }
+            assertThat(files(SpareSegmentPool.SUFFIX)).hasSize(files);
+        }
+        assertThat(spares.cutSurplus(2, 0, Long.MAX_VALUE)).isFalse();
+        assertThat(spares.cutSurplus(0, 0, Long.MAX_VALUE)).isFalse();
+
+        assertThat(spares.cutSurplus(2, 1000, SEGMENT_BYTES)).isFalse();
+        assertThat(spares.cutSurplus(2, 1000, SEGMENT_BYTES - 1)).isTrue();
+        assertThat(spares.cutSurplus(2, SEGMENT_BYTES * 8, SEGMENT_BYTES * 2 - 1))
+                .isTrue();
+    }
+
+    private long spareBytesOnDisk() {
+        return files(SpareSegmentPool.SUFFIX).stream()
+                .mapToLong(name -> disk.content(FOLDER.resolve(name)).length)
+                .sum();
+    }
+
+    @Test
+    void aSpareThatSomebodyDeletedIsNotMissed() throws IOException {
+        openAndGoRound().close();
+        LocalStore store = open();
+        disk.delete(FOLDER.resolve(files(SpareSegmentPool.SUFFIX).get(0)));
+
+        append(store, 60);
+        store.maintain();
+
+        check(store);
+        store.close();
+    }
+
+    @Test
+    void sparesThatAnEarlierLifeLeftAreUsedAndGivenUp() throws IOException {
+        openAndGoRound().close();
+        LocalStore store = open();
+        assertThat(files(SpareSegmentPool.SUFFIX)).hasSize(1);
+        long logBytes = store.log().sizeBytes();
+
+        assertThat(store.log().deleteSpares()).isTrue();
+
+        assertThat(store.log().deleteSpares()).isFalse();
+        assertThat(files(SpareSegmentPool.SUFFIX)).isEmpty();
+        assertThat(store.log().sizeBytes()).isEqualTo(logBytes);
+        append(store, 40);
+        check(store);
+        store.close();
+    }
+
+    /** Power is lost in each operation of a log that goes round and round. */
+    @Test
+    void aLogThatGoesRoundSurvivesAPowerFailureInEveryOperation() throws IOException {
+        for (int variant = 0; variant < 4; variant++) {
+            if (!Share.takes(variant, 2)) {
+                continue;
+            }
+            boolean finished = false;
+            for (int cut = 1; !finished; cut++) {
+                disk = new FaultyDisk(new Random(variant * 10_000L + cut));
+                LocalStore store = openAndGoRound();
+                long synced = store.log().lastIndex();
+                disk.losePowerAt(cut);
+                try {
+                    for (int round = 0; round < 3; round++) {
+                        for (int i = 0; i < 12; i++) {
+                            append(store, 1);
+                            synced++;
+                        }
+                        store.log().trim(synced - 12);
+                    }
+                    finished = true;
+                } catch (FaultyDisk.PowerLostException e) {
+                    // Looked at below.
+                }
+                disk = disk.crash();
+
+                LocalStore again = open();
+                assertThat(again.log().lastIndex()).as("operation %d", cut).isBetween(synced, synced + 1);
+                List<Long> damaged = new ArrayList<>();
+                for (CorruptRange found : again.log().damage()) {
+                    damaged.add(found.fromIndex());
+                    assertThat(found.detail()).as("operation %d", cut).doesNotContain("segment header");
+                }
+                // Its trailer may have reached the disk, and not all of its body.
+                assertThat(damaged).as("operation %d", cut).isSubsetOf(synced + 1);
+                if (!damaged.isEmpty()) {
+                    again.log().truncateFrom(synced + 1);
+                }
+                append(again, 30);
+                again.log().trim(again.log().lastIndex() - 12);
+                append(again, 30);
+                check(again);
+                again.close();
+                LocalStore third = open();
+                check(third);
+                third.close();
+            }
+        }
+    }
+
+    /** A file of 1 GiB that is full of records of its older life. */
+    private static final class OldFile implements Disk.DiskFile {
+        private static final long BYTES = 1L << 30;
+        private final byte[] old = new byte[8192];
+        private long bytesRead;
+
+        OldFile() {
+            Arrays.fill(old, (byte) 0x5A);
+            // A scan stops to decode wherever a record might begin.
+            for (int at = 0; at < old.length; at += 64) {
+                old[at] = (byte) 0xA7;
+            }
+        }
+
+        @Override
+        public long sizeBytes() {
+            return BYTES;
+        }
+
+        @Override
+        public int read(ByteBuffer target, long position) {
+            int count = target.remaining();
+            while (target.hasRemaining()) {
+                target.put(old, 0, Math.min(old.length, target.remaining()));
+            }
+            bytesRead += count;
+            return count;
+        }
+
+        @Override
+        public void write(ByteBuffer[] sources, int count, long position) {
+            throw new AssertionError("a scan writes nothing");
+        }
+
+        @Override
+        public void force() {
+            throw new AssertionError("a scan writes nothing");
+        }
+
+        @Override
+        public void truncate(long sizeBytes) {
+            throw new AssertionError("a scan writes nothing");
+        }
+
+        @Override
+        public void close() {
+            // Nothing is open.
+        }
+    }
+
+    @Test
+    void aStartDoesNotReadAllThatAFileHeldBefore() throws IOException {
+        OldFile file = new OldFile();
+        SegmentHeader header = new SegmentHeader(7, 1, 0, SegmentHeader.PreviousSegment.NONE, Optional.empty());
+        SegmentScanner.DurabilityProof proof = SegmentScanner.DurabilityProof.NONE;
+
+        SegmentScanner scan =
+                new SegmentScanner(new SegmentScanner.ScannedFile(file, "old"), header, proof, OldFile.BYTES, 0).run();
+
+        assertThat(scan.position()).isEqualTo(SegmentHeader.BYTES);
+        assertThat(scan.damage).isEmpty();
+        assertThat(file.bytesRead).isLessThan(80 << 20);
+    }
+}

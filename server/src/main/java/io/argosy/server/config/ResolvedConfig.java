@@ -1,0 +1,91 @@
+package io.argosy.server.config;
+
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** The resolved configuration of a server process: the value and the origin of every key. Immutable. */
+public final class ResolvedConfig {
+
+    private final Map<ConfigKey<?>, Setting> settings;
+
+    ResolvedConfig(Map<ConfigKey<?>, Setting> settings) {
+        this.settings = settings;
+    }
+
+    /** @throws IllegalArgumentException if the key was not among those the configuration was loaded with */
+    @SuppressWarnings("unchecked")
+    public <T> T get(ConfigKey<T> key) {
+        return (T) setting(key).value();
+    }
+
+    /**
+     * Returns where a value was set: {@code broker.yaml:12:14}, {@code ARGOSY_RAFT_HEARTBEAT}, a flag, or
+     * {@code default}.
+     */
+    public String origin(ConfigKey<?> key) {
+        return setting(key).origin();
+    }
+
+    /** Returns every explicitly set key as {@code key=value (origin)}, for logging. */
+    public List<String> changed() {
+        return settings.keySet().stream()
+                .filter(key -> !isDefault(key))
+                .map(this::described)
+                .toList();
+    }
+
+    /** Returns every key as {@code key=value (origin)}. */
+    public List<String> all() {
+        return settings.keySet().stream().map(this::described).toList();
+    }
+
+    /**
+     * Formats the error for values that are valid individually but conflict with each other. The error is attributed to
+     * the first key that was set explicitly, because a default has no location that the user could edit.
+     *
+     * @param rule the violated constraint, including the key names
+     * @param keys the keys that the constraint covers
+     */
+    public String conflict(String rule, ConfigKey<?>... keys) {
+        ConfigKey<?> culprit =
+                Stream.of(keys).filter(key -> !isDefault(key)).findFirst().orElse(keys[0]);
+        return origin(culprit) + ": " + culprit.name() + ": " + rule + "; there are "
+                + Stream.of(keys).map(this::described).collect(Collectors.joining(", "));
+    }
+
+    /** Returns whether the key was not set by any source. */
+    public boolean isDefault(ConfigKey<?> key) {
+        return origin(key).equals(ConfigSources.DEFAULT_ORIGIN);
+    }
+
+    private String described(ConfigKey<?> key) {
+        return key.name() + "=" + setting(key).text() + " (" + origin(key) + ")";
+    }
+
+    /**
+     * Builds a component's settings from this configuration. If the builder rejects the values, the error is attributed
+     * to {@code toBlame}.
+     *
+     * @throws ConfigException if the builder throws an IllegalArgumentException
+     */
+    public <T> T build(ConfigKey<?> toBlame, Function<ResolvedConfig, T> builder) {
+        try {
+            return builder.apply(this);
+        } catch (IllegalArgumentException e) {
+            throw new ConfigException(List.of(origin(toBlame) + ": " + toBlame.name() + ": " + e.getMessage()));
+        }
+    }
+
+    private Setting setting(ConfigKey<?> key) {
+        Setting setting = settings.get(key);
+        if (setting == null) {
+            throw new IllegalArgumentException("key " + key.name() + " is not part of this configuration");
+        }
+        return setting;
+    }
+
+    record Setting(Object value, String text, String origin) {}
+}

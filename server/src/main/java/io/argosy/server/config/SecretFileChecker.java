@@ -1,0 +1,97 @@
+package io.argosy.server.config;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFileAttributeView;
+import java.nio.file.attribute.PosixFilePermission;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.zip.Deflater;
+
+/**
+ * Checks a usable cluster secret file for weaknesses, such as open permissions or a guessable secret.
+ *
+ * @param environment the process environment
+ */
+public record SecretFileChecker(Path file, Map<String, String> environment) {
+
+    /** The marker files that container engines create. */
+    private static final List<Path> CONTAINER_MARKS = List.of(Path.of("/.dockerenv"), Path.of("/run/.containerenv"));
+
+    private static final String IN_KUBERNETES = "KUBERNETES_SERVICE_HOST";
+
+    /** The minimum size of a secret after compression, which removes repetition. */
+    private static final int BYTES_MIN = 16;
+
+    /** Matches a UTF-8 byte order mark, or a UTF-16 byte order mark followed by ASCII text. */
+    private static final Pattern MARKED =
+            Pattern.compile("\\xEF\\xBB\\xBF|\\xFF\\xFE(.\\x00){4}|\\xFE\\xFF(\\x00.){4}");
+
+    /**
+     * Returns an error if the file is world-readable. The check is skipped in a container, which has no other users and
+     * whose engine sets the permissions of mounted files.
+     */
+    public Optional<String> mistake() {
+        boolean inContainer = environment.containsKey(IN_KUBERNETES)
+                || CONTAINER_MARKS.stream().anyMatch(Files::exists);
+        return inContainer ? Optional.empty() : openToAll();
+    }
+
+    /**
+     * Returns an error if the file is world-readable, or empty if it is not or the file system has no POSIX
+     * permissions.
+     */
+    Optional<String> openToAll() {
+        try {
+            Path real = file.toRealPath();
+            boolean open = othersMay(real, PosixFilePermission.OTHERS_READ);
+            for (Path folder = real.getParent(); folder != null; folder = folder.getParent()) {
+                open &= othersMay(folder, PosixFilePermission.OTHERS_EXECUTE);
+            }
+            return open
+                    ? Optional.of(
+                            "all users of this machine can read the cluster secret, which grants full access: restrict"
+                                    + " it with 'chmod o= " + file + "'")
+                    : Optional.empty();
+        } catch (IOException e) {
+            throw new UncheckedIOException("cannot read " + file, e);
+        }
+    }
+
+    private static boolean othersMay(Path path, PosixFilePermission what) throws IOException {
+        PosixFileAttributeView view = Files.getFileAttributeView(path, PosixFileAttributeView.class);
+        return view != null && view.readAttributes().permissions().contains(what);
+    }
+
+    /** Returns a warning if the secret is easy to guess, or is ambiguous because it starts with a byte order mark. */
+    public Optional<String> warning() {
+        byte[] secret;
+        try {
+            secret = Files.readAllBytes(file);
+        } catch (IOException e) {
+            throw new UncheckedIOException("cannot read " + file, e);
+        }
+        if (MARKED.matcher(new String(secret, StandardCharsets.ISO_8859_1)).lookingAt()) {
+            return Optional.of(
+                    file + " begins with a byte order mark, and so holds two cluster secrets: one with the mark,"
+                            + " which older programs read, and one without. Run 'argosy cluster rekey --end' with it, then save it as"
+                            + " plain text");
+        }
+        Deflater shortener = new Deflater(Deflater.BEST_COMPRESSION, true);
+        try {
+            shortener.setInput(secret);
+            shortener.finish();
+            return shortener.deflate(new byte[BYTES_MIN]) < BYTES_MIN
+                    ? Optional.of("the cluster secret in " + file + " repeats itself and is easy to guess:"
+                            + " 'argosy cluster secret --new FILE' makes a good one")
+                    : Optional.empty();
+        } finally {
+            shortener.end();
+        }
+    }
+}

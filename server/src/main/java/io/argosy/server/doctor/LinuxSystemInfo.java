@@ -1,0 +1,123 @@
+package io.argosy.server.doctor;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * Reads Linux system and process information from {@code /proc} and {@code /sys}.
+ *
+ * @param root the directory that contains {@code proc} and {@code sys}
+ * @param process the directory name in {@code proc} of the process whose limits are checked
+ */
+public record LinuxSystemInfo(Path root, String process) {
+
+    static final String NOT_REPORTED = "not reported by this system";
+
+    private static final String SELF = "self";
+
+    /** Returns a view that uses the limits of the current process. */
+    public static LinuxSystemInfo at(Path root) {
+        return new LinuxSystemInfo(root, SELF);
+    }
+
+    /**
+     * Returns a view of the running server that uses the given configuration file, or this view if there is none. A
+     * service has different limits than a shell.
+     *
+     * @param starts command-line fragments, one of which identifies a server process
+     */
+    public LinuxSystemInfo ofServer(List<String> starts, Path configFile) {
+        return processes().stream()
+                .map(id -> new LinuxSystemInfo(root, id))
+                .filter(other -> other.runs(starts, configFile))
+                .findFirst()
+                .orElse(this);
+    }
+
+    private boolean runs(List<String> starts, Path configFile) {
+        List<String> words = words();
+        return starts.stream().anyMatch(start -> Collections.indexOfSubList(words, List.of(start.split(" ", -1))) >= 0)
+                && words.stream().anyMatch(word -> names(word.replaceFirst("^--config=", ""), configFile));
+    }
+
+    private boolean names(String word, Path file) {
+        try {
+            return Files.isSameFile(root.resolve(processFile("cwd")).resolve(word), file);
+        } catch (IOException | InvalidPathException e) {
+            return false; // Most arguments are not file names.
+        }
+    }
+
+    boolean serverRuns() {
+        return !process.equals(SELF);
+    }
+
+    /** Returns the path of a file in the process's {@code proc} directory. */
+    String processFile(String file) {
+        return "proc/" + process + "/" + file;
+    }
+
+    /** Returns the process's command-line arguments. */
+    List<String> words() {
+        return text(processFile("cmdline"))
+                .map(line -> List.of(line.split("\0", -1)))
+                .orElse(List.of());
+    }
+
+    /** Returns the IDs of all processes, or an empty list if they cannot be listed. */
+    List<String> processes() {
+        try (Stream<Path> entries = Files.list(root.resolve("proc"))) {
+            return entries.map(entry -> entry.getFileName().toString())
+                    .filter(name -> name.matches("\\d+"))
+                    .toList();
+        } catch (IOException e) {
+            return List.of();
+        }
+    }
+
+    boolean has(String file) {
+        return Files.exists(root.resolve(file));
+    }
+
+    /** Returns a file's contents, or empty if the file is missing or unreadable. */
+    Optional<String> text(String file) {
+        // Use one large read, because sysctl files return nothing on a second read.
+        try (var in = Files.newInputStream(root.resolve(file))) {
+            return Optional.of(new String(in.readNBytes(1 << 22), StandardCharsets.UTF_8).strip());
+        } catch (IOException e) {
+            return Optional.empty();
+        }
+    }
+
+    /** Returns the first capture group of the pattern's first match in a file. */
+    Optional<String> find(String file, String pattern) {
+        return text(file)
+                .flatMap(text -> Pattern.compile(pattern, Pattern.MULTILINE)
+                        .matcher(text)
+                        .results()
+                        .findFirst())
+                .map((MatchResult found) -> found.group(1));
+    }
+
+    /** Like {@link #find}, but parses the capture group as a number. */
+    Optional<Long> number(String file, String pattern) {
+        return find(file, pattern).filter(digits -> digits.length() <= 18).map(Long::parseLong);
+    }
+
+    /** Formats a size in the largest binary unit that does not exceed it. */
+    static String size(long bytes) {
+        List<String> units = List.of("B", "KiB", "MiB", "GiB", "TiB");
+        int unit = Math.min(units.size() - 1, (63 - Long.numberOfLeadingZeros(Math.max(1, bytes))) / 10);
+        return String.format(Locale.ROOT, "%.1f", bytes / Math.pow(1024, unit)).replace(".0", "") + units.get(unit);
+    }
+}

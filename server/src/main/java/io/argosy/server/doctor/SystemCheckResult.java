@@ -1,0 +1,62 @@
+package io.argosy.server.doctor;
+
+/**
+ * The result of one system check.
+ *
+ * @param check the name of the check, which scripts rely on
+ * @param found the actual value
+ * @param wanted the recommended value
+ * @param why the reason that the difference matters, or empty if the check passed
+ * @param fix the command or action that fixes it, or empty if the check passed
+ */
+public record SystemCheckResult(String check, Verdict verdict, String found, String wanted, String why, String fix) {
+
+    /** The severity of a result, from worst to best. */
+    public enum Verdict {
+        /** The server would fail, lose messages or be unreachable. */
+        PROBLEM,
+        /** The server works, but a change would improve it. */
+        ADVICE,
+        /** The operating system does not report the value. */
+        UNKNOWN,
+        FINE
+    }
+
+    public static SystemCheckResult fine(String check, String found, String wanted) {
+        return new SystemCheckResult(check, Verdict.FINE, found, wanted, "", "");
+    }
+
+    public static SystemCheckResult unknown(String check, String because, String wanted) {
+        return new SystemCheckResult(check, Verdict.UNKNOWN, because, wanted, "", "");
+    }
+
+    /** Raises this result to a problem if the condition holds. An existing problem is kept. */
+    public SystemCheckResult problemIf(boolean so, String reason, String step) {
+        return worseIf(so, Verdict.PROBLEM, reason, step);
+    }
+
+    /** Raises this result to advice if the condition holds. Existing advice or a problem is kept. */
+    public SystemCheckResult adviceIf(boolean so, String reason, String step) {
+        return worseIf(so, Verdict.ADVICE, reason, step);
+    }
+
+    private SystemCheckResult worseIf(boolean so, Verdict worse, String reason, String step) {
+        return so && worse.compareTo(verdict) < 0
+                ? new SystemCheckResult(check, worse, found, wanted, reason, step)
+                : this;
+    }
+
+    public boolean isProblem() {
+        return verdict == Verdict.PROBLEM;
+    }
+
+    /** Returns whether this result recommends an action. */
+    public boolean hasFix() {
+        return !fix.isEmpty();
+    }
+
+    /** Formats a result that has a fix as a single line. */
+    public String line() {
+        return check + ": " + found + ", and should be " + wanted + ": " + why + ". Change it: " + fix;
+    }
+}

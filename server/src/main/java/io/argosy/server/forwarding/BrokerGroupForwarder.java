@@ -1,0 +1,285 @@
+package io.argosy.server.forwarding;
+
+import com.google.protobuf.ByteString;
+import io.argosy.proto.v2.Code;
+import io.argosy.server.listener.ByteBudget;
+import io.argosy.server.listener.ClientListenerFactory;
+import io.argosy.server.listener.ClientPortTls;
+import io.argosy.server.rocketmq.IncomingCall;
+import io.argosy.wire.grpc.MarshallerOverrides;
+import io.argosy.wire.grpc.PeerEndpoints;
+import io.argosy.wire.protocol.ClientRpcMethod;
+import io.argosy.wire.route.RouteSource.BrokerGroup;
+import io.argosy.wire.route.RouteSource.Replica;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+
+/**
+ * Forwards client requests to another broker group and relays the responses. Most clients connect to the brokers listed
+ * in the route. However, Rust push consumers receive and acknowledge at their bootstrap address, and Java clients send
+ * a recall to any broker that has the topic.
+ *
+ * <p>If a replica does not respond, the next one is tried. This can duplicate a request, which is safe because brokers
+ * deduplicate sends, receives and acknowledgements.
+ */
+public final class BrokerGroupForwarder implements AutoCloseable {
+
+    /**
+     * The maximum number of forwarded calls in flight, each of which may hold one message. Route lookups have a
+     * separate limit of the same size.
+     */
+    private static final int IN_FLIGHT_MAX = 2000;
+
+    private static final int ANSWER_BYTES_MAX = 8 << 20;
+
+    /** When a local fallback exists, each replica gets the remaining time divided by this number. */
+    private static final int TRY_PARTS = 3;
+
+    private static final Executor AFTER_A_PAUSE = CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, Runnable::run);
+
+    private final ClientPortTls tls;
+    private final LongSupplier nanoClock;
+    private final Map<ClientRpcMethod, MethodDescriptor<ByteString, ByteString>> methods = new HashMap<>();
+    private final Map<InetSocketAddress, ManagedChannel> channels = new ConcurrentHashMap<>();
+    /** One unit for each call in flight. Long polls must not use up the slots that every client needs for routes. */
+    private final ByteBudget slots = new ByteBudget(IN_FLIGHT_MAX, 0);
+
+    private final ByteBudget routeSlots = new ByteBudget(IN_FLIGHT_MAX, 0);
+
+    /** @param tls the TLS identity with which this server connects to other servers */
+    public BrokerGroupForwarder(ClientPortTls tls, LongSupplier nanoClock) {
+        this.tls = tls;
+        this.nanoClock = nanoClock;
+        for (ClientRpcMethod method : ClientRpcMethod.all()) {
+            methods.put(method, MarshallerOverrides.raw(method.descriptor()));
+        }
+    }
+
+    /** Forwards a call to a broker group, trying the leader first and then the other connected replicas. */
+    public void forward(IncomingCall call, BrokerGroup group) {
+        if (!slotsOf(call).take(1)) {
+            reject(
+                    call,
+                    Code.TOO_MANY_REQUESTS,
+                    "this server is forwarding too many requests to broker group " + group.name()
+                            + "; use the address of one of its brokers");
+        } else {
+            new ForwardedCall(call, replicas(group).iterator(), Optional.empty(), false).next();
+        }
+    }
+
+    /**
+     * Forwards a call that this server could also respond to, though less accurately. Each replica gets only part of
+     * the remaining time.
+     *
+     * @param otherwise handles the call locally if no replica responds or too many calls are in flight; runs on any
+     *     thread
+     */
+    public void forward(IncomingCall call, BrokerGroup group, Runnable otherwise) {
+        forward(call, group, otherwise, true);
+    }
+
+    /**
+     * Forwards a call that this server could also execute, but that must not run twice just because a replica is slow.
+     *
+     * @param otherwise handles the call locally if no replica is reachable or too many calls are in flight; runs on any
+     *     thread
+     */
+    public void forwardAndWait(IncomingCall call, BrokerGroup group, Runnable otherwise) {
+        forward(call, group, otherwise, false);
+    }
+
+    private void forward(IncomingCall call, BrokerGroup group, Runnable otherwise, boolean hurries) {
+        if (!slotsOf(call).take(1)) {
+            otherwise.run();
+        } else {
+            new ForwardedCall(call, replicas(group).iterator(), Optional.of(otherwise), hurries).next();
+        }
+    }
+
+    private ByteBudget slotsOf(IncomingCall call) {
+        boolean route =
+                call.method() == ClientRpcMethod.QUERY_ROUTE || call.method() == ClientRpcMethod.QUERY_ASSIGNMENT;
+        return call.connection()
+                .shareOf(route ? routeSlots : slots, call.identity().user());
+    }
+
+    /** Rejects a call after a one-second delay, because Rust clients retry after only a millisecond. */
+    public static void reject(IncomingCall call, Code code, String reason) {
+        AFTER_A_PAUSE.execute(() -> call.reject(code, reason));
+    }
+
+    private static List<Replica> replicas(BrokerGroup group) {
+        List<Replica> order = new ArrayList<>(group.replicas());
+        order.sort(Comparator.comparing((Replica replica) -> !replica.connected())
+                .thenComparing(replica -> !group.leader().equals(Optional.of(replica.id()))));
+        return order;
+    }
+
+    private ManagedChannel channel(Replica replica) {
+        return channels.computeIfAbsent(
+                InetSocketAddress.createUnresolved(replica.clientHost(), replica.clientPort()), address -> {
+                    NettyChannelBuilder channel = PeerEndpoints.channel(address, ANSWER_BYTES_MAX);
+                    tls.configureChannel(channel);
+                    return channel.build();
+                });
+    }
+
+    @Override
+    public void close() {
+        channels.values().forEach(ManagedChannel::shutdownNow);
+    }
+
+    /** The state of one forwarded call. */
+    private final class ForwardedCall {
+
+        private final IncomingCall call;
+        private final Iterator<Replica> replicas;
+        private final Optional<Runnable> otherwise;
+
+        /** Whether each replica gets only part of the remaining time. */
+        private final boolean splitsDeadline;
+
+        ForwardedCall(
+                IncomingCall call, Iterator<Replica> replicas, Optional<Runnable> otherwise, boolean splitsDeadline) {
+            this.splitsDeadline = splitsDeadline;
+            this.call = call;
+            this.replicas = replicas;
+            this.otherwise = otherwise;
+        }
+
+        /** Tries the next replica. */
+        void next() {
+            long leftNanos = call.deadlineNanos() - nanoClock.getAsLong();
+            ClientCall<ByteString, ByteString> onward = channel(replicas.next())
+                    .newCall(
+                            methods.get(call.method()),
+                            CallOptions.DEFAULT.withDeadlineAfter(
+                                    splitsDeadline ? leftNanos / TRY_PARTS : leftNanos, TimeUnit.NANOSECONDS));
+            ResponseRelay answers = new ResponseRelay(this, onward);
+            onward.start(answers, call.headers().toMetadata(call.encrypted()));
+            call.onCancel(() -> onward.cancel("the client is gone", null));
+            call.onReady(answers::readOn);
+            onward.request(1);
+            onward.sendMessage(call.request());
+            onward.halfClose();
+        }
+
+        void ended(Status status, boolean answered) {
+            boolean isSilent = !answered
+                    && !call.cancelled()
+                    && (splitsDeadline ? !status.isOk() : status.getCode() == Status.Code.UNAVAILABLE);
+            if (isSilent && replicas.hasNext()) {
+                next();
+                return;
+            }
+            slotsOf(call).release(1);
+            if (isSilent && otherwise.isPresent()) {
+                otherwise.get().run();
+            } else if (status.isOk()) {
+                call.complete();
+            } else if (answered) {
+                call.fail(status);
+            } else {
+                reject(call, Code.HA_NOT_AVAILABLE, "no broker responds: " + status.getCode());
+            }
+        }
+    }
+
+    /**
+     * Relays the responses of a forwarded call. It requests the next response only after the client has read the
+     * previous one and memory for a maximum-size message is reserved, since the size is unknown in advance.
+     */
+    private static final class ResponseRelay extends ClientCall.Listener<ByteString> {
+
+        private final ForwardedCall passing;
+        private final ClientCall<ByteString, ByteString> onward;
+        // Guarded by this, because the client connection and the broker connection run on different threads.
+        private boolean answered;
+        private boolean waiting;
+        private boolean closed;
+        private long reservedBytes;
+
+        ResponseRelay(ForwardedCall passing, ClientCall<ByteString, ByteString> onward) {
+            this.passing = passing;
+            this.onward = onward;
+        }
+
+        @Override
+        public void onMessage(ByteString answer) {
+            passing.call.next(answer);
+            releaseMemory();
+            synchronized (this) {
+                answered = true;
+                waiting = true;
+            }
+            if (passing.call.ready()) {
+                readOn();
+            }
+        }
+
+        void readOn() {
+            synchronized (this) {
+                if (!waiting) {
+                    return;
+                }
+                waiting = false;
+            }
+            var unused = answerBytes().await(ClientListenerFactory.REQUEST_BYTES_MAX, this::readNext);
+        }
+
+        private void readNext() {
+            synchronized (this) {
+                reservedBytes = ClientListenerFactory.REQUEST_BYTES_MAX;
+                if (!closed) {
+                    onward.request(1);
+                    return;
+                }
+            }
+            releaseMemory();
+        }
+
+        private void releaseMemory() {
+            long bytes;
+            synchronized (this) {
+                bytes = reservedBytes;
+                reservedBytes = 0;
+            }
+            answerBytes().release(bytes);
+        }
+
+        private ByteBudget answerBytes() {
+            return passing.call.responseMemory();
+        }
+
+        @Override
+        public void onClose(Status status, Metadata trailers) {
+            boolean any;
+            synchronized (this) {
+                any = answered;
+                waiting = false;
+                closed = true;
+            }
+            releaseMemory();
+            passing.ended(status, any);
+        }
+    }
+}

@@ -1,0 +1,29 @@
+package io.argosy.server.listener;
+
+import io.argosy.wire.protocol.ClientHeaders;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import java.time.InstantSource;
+
+/**
+ * Adds the arrival time to the headers of each call, replacing any value that the client sent. Request signatures are
+ * validated against this time, however long the stream stays open.
+ */
+public final class ArrivalTimeInterceptor implements ServerInterceptor {
+
+    private final InstantSource clock;
+
+    public ArrivalTimeInterceptor(InstantSource clock) {
+        this.clock = clock;
+    }
+
+    @Override
+    public <Q, A> ServerCall.Listener<Q> interceptCall(
+            ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+        headers.discardAll(ClientHeaders.BEGAN_MILLIS);
+        headers.put(ClientHeaders.BEGAN_MILLIS, clock.millis());
+        return next.startCall(call, headers);
+    }
+}

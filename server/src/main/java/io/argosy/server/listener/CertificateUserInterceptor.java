@@ -1,0 +1,38 @@
+package io.argosy.server.listener;
+
+import io.argosy.wire.protocol.ClientHeaders;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+
+/**
+ * Adds the user from the client's TLS certificate to the headers of each call. The user and forwarding headers are
+ * trusted only from another server of the cluster, and are removed from other callers' requests. The header that marks
+ * a client as remote is accepted from anyone.
+ */
+final class CertificateUserInterceptor implements ServerInterceptor {
+
+    @Override
+    public <Q, A> ServerCall.Listener<Q> interceptCall(
+            ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+        ClientConnection connection = ClientConnection.of(call);
+        if (!connection.isServer()) {
+            headers.discardAll(ClientHeaders.CERTIFIED_USER);
+            headers.discardAll(ClientHeaders.CERTIFIED_MILLIS);
+            if (!connection.user().isEmpty()) {
+                headers.put(ClientHeaders.CERTIFIED_USER, connection.user());
+                headers.put(ClientHeaders.CERTIFIED_MILLIS, connection.userSinceMillis());
+            }
+        }
+        // Older servers forward calls without saying whether the client is remote, so assume that it is.
+        if (connection.isRemoteHost()
+                || (headers.containsKey(ClientHeaders.FORWARDED) && !headers.containsKey(ClientHeaders.REMOTE))) {
+            headers.put(ClientHeaders.REMOTE, Boolean.toString(true));
+        }
+        if (!connection.isMaybeServer()) {
+            headers.discardAll(ClientHeaders.FORWARDED);
+        }
+        return next.startCall(call, headers);
+    }
+}

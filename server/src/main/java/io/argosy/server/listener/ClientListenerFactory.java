@@ -1,0 +1,126 @@
+package io.argosy.server.listener;
+
+import io.argosy.wire.grpc.NetworkBuffers;
+import io.argosy.wire.grpc.PeerEndpoints;
+import io.grpc.BindableService;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.ServerInterceptors;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Error;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Exception;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+
+/** Creates the gRPC listener for clients, with the transport settings and size limits that RocketMQ clients need. */
+public final class ClientListenerFactory {
+
+    /** The maximum size of a message body. */
+    public static final int BODY_BYTES_MAX = 4 << 20;
+
+    /** The maximum size of a request that the server parses: a body plus properties, names and other fields. */
+    public static final int REQUEST_BYTES_MAX = BODY_BYTES_MAX + (1 << 20);
+
+    /** The maximum number of messages in one request. */
+    public static final int MESSAGES_MAX = 0xffff;
+
+    /** The largest message that fits into the first flow-control window, which a client can send unsolicited. */
+    public static final int UNSOLICITED_BYTES_MAX =
+            RequestFlowController.WINDOW_BYTES - RequestFlowController.MESSAGE_HEADER_BYTES;
+
+    /** The time limit for receiving the request of an unauthenticated caller. */
+    public static final Duration UNAUTHENTICATED_REQUEST_MAX = Duration.ofSeconds(5);
+
+    /**
+     * gRPC's inbound message limit. An oversized request below this limit gets a RocketMQ error status. Above it, gRPC
+     * aborts the call, which bounds memory use.
+     */
+    static final int INBOUND_BYTES_MAX = 16 << 20;
+
+    /**
+     * The shortest allowed keepalive interval. The Argosy client pings every 10 s, C++ every 60 s while idle and Java
+     * every 300 s, and gRPC's default limit would disconnect them.
+     */
+    private static final long PERMITTED_PING_SECONDS = PeerEndpoints.PERMITTED_PING_SECONDS;
+
+    /**
+     * The server's keepalive interval. Pings detect clients whose host has disappeared, whose connections would
+     * otherwise never close.
+     */
+    private static final long PING_SECONDS = 60;
+
+    private static final long PING_ANSWER_SECONDS = 20;
+
+    /**
+     * The gRPC logger that prints a stack trace for every broken connection. It is silenced because anyone can send
+     * garbage to an open port. The field keeps a strong reference, without which the logger would lose its level.
+     */
+    private static final Logger BROKEN_CONNECTIONS =
+            Logger.getLogger("io.grpc.netty.shaded.io.grpc.netty.NettyServerTransport.connections");
+
+    /**
+     * The gRPC logger that prints a stack trace whenever a client disconnects before reading its response. It is
+     * filtered likewise.
+     */
+    private static final Logger SERVER_HANDLER =
+            Logger.getLogger("io.grpc.netty.shaded.io.grpc.netty.NettyServerHandler");
+
+    /** The HTTP/2 stream errors that are not logged: the client disconnected, or its message was too large. */
+    private static final Set<Http2Error> UNLOGGED_ERRORS =
+            Set.of(Http2Error.STREAM_CLOSED, Http2Error.ENHANCE_YOUR_CALM);
+
+    private ClientListenerFactory() {}
+
+    /**
+     * Returns a server builder without services. Handlers run on network threads and must not block. Connection age is
+     * unlimited, because clients keep connections for days.
+     *
+     * @param limits the limits shared by all client ports of the server
+     */
+    public static NettyServerBuilder builder(InetSocketAddress listen, ClientPortTls tls, ClientLimits limits) {
+        return builder(listen, tls, limits, Optional.empty());
+    }
+
+    /** Applies the limits for unauthenticated callers to every call of a public service that responds immediately. */
+    public static ServerServiceDefinition withSmallRequests(BindableService service) {
+        return ServerInterceptors.intercept(service, new ServerInterceptor() {
+            @Override
+            public <Q, A> ServerCall.Listener<Q> interceptCall(
+                    ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+                ClientConnection.of(call).keepSmall();
+                return next.startCall(call, headers);
+            }
+        });
+    }
+
+    /** @param second an additional protocol to accept on the same port as gRPC */
+    public static NettyServerBuilder builder(
+            InetSocketAddress listen, ClientPortTls tls, ClientLimits limits, Optional<NonGrpcProtocol> second) {
+        BROKEN_CONNECTIONS.setLevel(Level.WARNING);
+        SERVER_HANDLER.setFilter(record -> !(record.getThrown() instanceof Http2Exception.StreamException ended)
+                || !UNLOGGED_ERRORS.contains(ended.error()));
+        return GzipRequestDecompressor.install(NetworkBuffers.configure(NettyServerBuilder.forAddress(listen)))
+                .directExecutor()
+                .protocolNegotiator(new ClientProtocolNegotiator(tls, limits, second))
+                .withOption(
+                        ChannelOption.RECVBUF_ALLOCATOR,
+                        new ConnectionAcceptThrottle(limits.connections()::checkedCount))
+                .addTransportFilter(new ConnectionLifecycleFilter(tls))
+                .intercept(new CertificateUserInterceptor())
+                .flowControlWindow(RequestFlowController.WINDOW_BYTES)
+                .maxInboundMessageSize(INBOUND_BYTES_MAX)
+                .permitKeepAliveTime(PERMITTED_PING_SECONDS, TimeUnit.SECONDS)
+                .permitKeepAliveWithoutCalls(true)
+                .keepAliveTime(PING_SECONDS, TimeUnit.SECONDS)
+                .keepAliveTimeout(PING_ANSWER_SECONDS, TimeUnit.SECONDS);
+    }
+}

@@ -1,0 +1,233 @@
+package io.argosy.server.listener;
+
+import io.argosy.proto.v1.EncryptionInfo;
+import io.argosy.wire.grpc.GaugeRegistry;
+import io.argosy.wire.tls.PeerTls;
+import io.argosy.wire.tls.PemCodec;
+import io.argosy.wire.tls.PemFiles;
+import io.argosy.wire.tls.SelfSignedCertificate;
+import io.argosy.wire.tls.ServerTlsConfig;
+import io.argosy.wire.tls.TlsUse;
+import io.grpc.netty.shaded.io.grpc.netty.GrpcSslContexts;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslContextBuilder;
+import java.io.IOException;
+import java.security.GeneralSecurityException;
+import java.security.SecureRandom;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLSession;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The TLS configuration of the client port: the server certificate, its reloading, and client authentication. */
+public final class ClientPortTls {
+
+    private static final Logger log = LoggerFactory.getLogger(ClientPortTls.class);
+
+    private static final String[] PROTOCOLS = {"TLSv1.3", "TLSv1.2"};
+
+    private final ServerTlsConfig encryption;
+    private final PeerTls peers;
+    private final Optional<SelfSignedCertificate> own;
+    private volatile ActiveCertificate active;
+    private List<String> read;
+
+    /** The error from the last attempt to reload the files, or empty if it succeeded. */
+    private String problem = "";
+
+    /**
+     * The maximum time before expiry at which a certificate becomes due for renewal. It leaves time to fix a failing
+     * renewal.
+     */
+    private static final Duration RENEWED_BEFORE = Duration.ofDays(14);
+
+    /**
+     * A short-lived certificate is due for renewal when its lifetime divided by this number remains. Renewal tools act
+     * before that.
+     */
+    private static final int LAST_PART = 5;
+
+    /**
+     * The active TLS context. Both times are the earliest in the certificate chain.
+     *
+     * @param renew when the certificate is due for renewal
+     */
+    private record ActiveCertificate(SslContext context, Instant end, Instant renew) {}
+
+    private ClientPortTls(ServerTlsConfig encryption, PeerTls peers, Optional<SelfSignedCertificate> own)
+            throws IOException {
+        this.encryption = encryption;
+        this.peers = peers;
+        this.own = own;
+        this.read = read();
+        this.active = active(read);
+    }
+
+    /**
+     * Uses the configured certificate, or generates a self-signed one. The Java, Go, C++ and C# clients use TLS by
+     * default and do not verify the certificate; the Python and Node.js clients verify it.
+     *
+     * @param peers the TLS identity of this server toward other servers
+     * @param name the subject name of a generated certificate
+     * @throws IOException if a certificate or key file is unreadable or invalid
+     */
+    public static ClientPortTls of(
+            ServerTlsConfig encryption, PeerTls peers, String name, Instant now, SecureRandom random)
+            throws IOException {
+        if (encryption.files().isPresent()) {
+            return new ClientPortTls(encryption, peers, Optional.empty());
+        }
+        try {
+            return new ClientPortTls(encryption, peers, Optional.of(SelfSignedCertificate.create(name, now, random)));
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("this JVM cannot make a certificate", e);
+        }
+    }
+
+    /**
+     * Creates the TLS configuration of a standalone server.
+     *
+     * @throws IOException if this JVM does not support TLS with ALPN
+     */
+    public static ClientPortTls of(SelfSignedCertificate certificate) throws IOException {
+        SecureRandom random = new SecureRandom();
+        PeerTls alone = PeerTls.of(random.generateSeed(32), random);
+        return new ClientPortTls(ServerTlsConfig.DEFAULT, alone, Optional.of(certificate));
+    }
+
+    /**
+     * Reloads the certificate files if they have changed, and keeps the previous ones if the new ones are invalid. Call
+     * this about once per second.
+     */
+    public synchronized void reload() {
+        try {
+            List<String> now = read();
+            if (!now.equals(read)) {
+                read = now;
+                active = active(now);
+                log.info("loaded the changed certificates for clients, the first one expires at={}", active.end);
+            }
+            problem = "";
+        } catch (IOException e) {
+            if (!problem.equals(e.toString())) {
+                problem = e.toString();
+                log.warn("the changed certificates for clients cannot be used, the previous ones stay in effect", e);
+            }
+        }
+    }
+
+    /** Reads the certificate, key and CA files that are configured, in that order. */
+    private List<String> read() throws IOException {
+        List<String> texts = new ArrayList<>();
+        if (encryption.files().isPresent()) {
+            texts.add(PemFiles.text(encryption.files().get().certificateChain()));
+            texts.add(PemFiles.text(encryption.files().get().key()));
+        }
+        if (encryption.authority().isPresent()) {
+            texts.add(PemFiles.text(encryption.authority().get()));
+        }
+        return texts;
+    }
+
+    private ActiveCertificate active(List<String> texts) throws SSLException {
+        try {
+            PemFiles.Content content = encryption.files().isPresent()
+                    ? encryption.files().get().content(texts.get(0), texts.get(1))
+                    : own.map(made -> new PemFiles.Content(List.of(made.certificate()), made.key()))
+                            .orElseThrow();
+            SslContextBuilder ssl = peers.clientPort(content);
+            GrpcSslContexts.configure(ssl).protocols(PROTOCOLS);
+            if (encryption.authority().isPresent()) {
+                peers.trustUsers(
+                        ssl, PemCodec.certificates(encryption.authority().get(), texts.get(texts.size() - 1)));
+            }
+            return new ActiveCertificate(
+                    ssl.build(), first(content, ClientPortTls::end), first(content, ClientPortTls::renew));
+        } catch (GeneralSecurityException e) {
+            throw new SSLException(e.getMessage(), e);
+        }
+    }
+
+    private static Instant first(PemFiles.Content content, Function<X509Certificate, Instant> time) {
+        return content.chain().stream().map(time).min(Instant::compareTo).orElseThrow();
+    }
+
+    private static Instant end(X509Certificate certificate) {
+        return certificate.getNotAfter().toInstant();
+    }
+
+    private static Instant renew(X509Certificate certificate) {
+        Instant end = end(certificate);
+        Duration lastPart =
+                Duration.between(certificate.getNotBefore().toInstant(), end).dividedBy(LAST_PART);
+        return end.minus(lastPart.compareTo(RENEWED_BEFORE) < 0 ? lastPart : RENEWED_BEFORE);
+    }
+
+    /** Returns the TLS context for a new connection. */
+    SslContext context() {
+        return active.context;
+    }
+
+    /** Returns whether plaintext connections are rejected. */
+    boolean isRequired() {
+        return encryption.clients() == TlsUse.REQUIRED;
+    }
+
+    /** Returns the TLS status for the admin API. */
+    public EncryptionInfo describe(Instant now) {
+        return EncryptionInfo.newBuilder()
+                .setPeersRequired(encryption.peers() == TlsUse.REQUIRED)
+                .setClientsRequired(isRequired())
+                .setCertificateSeconds(seconds(now, active.end))
+                .setRenewSeconds(seconds(now, active.renew))
+                .addAllClusterSecrets(peers.secretNames())
+                .build();
+    }
+
+    public void describeTo(GaugeRegistry gauges, InstantSource clock) {
+        gauges.add(
+                "argosy.client.certificate.seconds",
+                "Until the certificate for clients ends",
+                () -> seconds(clock.instant(), active.end));
+        gauges.add(
+                "argosy.client.certificate.renew.seconds",
+                "Until that certificate should have been replaced",
+                () -> seconds(clock.instant(), active.renew));
+    }
+
+    private static long seconds(Instant now, Instant then) {
+        return Duration.between(now, then).toSeconds();
+    }
+
+    /** Returns the user named in the client certificate, or empty if the client presented none. */
+    Optional<String> user(SSLSession session) {
+        return encryption.authority().isPresent() ? peers.user(session) : Optional.empty();
+    }
+
+    /**
+     * Returns whether the port requests client certificates. If it does not, other servers cannot present theirs
+     * either.
+     */
+    boolean asksForCertificates() {
+        return encryption.authority().isPresent();
+    }
+
+    /** Returns whether the peer is another server of the cluster, which forwards its clients' calls. */
+    boolean isServer(SSLSession session) {
+        return encryption.authority().isPresent() && peers.isServer(session);
+    }
+
+    /** Configures TLS on a channel to another server's client port. */
+    public void configureChannel(NettyChannelBuilder channel) {
+        peers.onClientPort(channel);
+    }
+}

@@ -1,0 +1,233 @@
+package io.argosy.server.listener;
+
+import io.argosy.wire.grpc.Http2FrameSizeUpgrade;
+import io.argosy.wire.tls.TlsDetector;
+import io.grpc.netty.shaded.io.grpc.netty.GrpcHttp2ConnectionHandler;
+import io.grpc.netty.shaded.io.grpc.netty.InternalProtocolNegotiationEvent;
+import io.grpc.netty.shaded.io.grpc.netty.InternalProtocolNegotiator;
+import io.grpc.netty.shaded.io.grpc.netty.InternalProtocolNegotiators;
+import io.grpc.netty.shaded.io.grpc.netty.ProtocolNegotiationEvent;
+import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
+import io.grpc.netty.shaded.io.netty.channel.Channel;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
+import io.grpc.netty.shaded.io.netty.channel.ChannelPipeline;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Connection;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslClientHelloHandler;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslHandler;
+import io.grpc.netty.shaded.io.netty.util.AsciiString;
+import io.grpc.netty.shaded.io.netty.util.concurrent.Future;
+import java.net.SocketAddress;
+import java.util.Objects;
+import java.util.Optional;
+import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Detects whether a new client connection uses TLS or plaintext, and gRPC or remoting, and installs the matching
+ * handlers. It also rejects connections that exceed the limits.
+ */
+final class ClientProtocolNegotiator implements InternalProtocolNegotiator.ProtocolNegotiator {
+
+    private static final String TLS_ONLY =
+            "this port accepts only TLS: switch TLS on in the client. client.tls is 'required' on the server";
+
+    private final ClientPortTls serverTls;
+    private final ClientLimits limits;
+    private final Optional<NonGrpcProtocol> second;
+    private final InternalProtocolNegotiator.ProtocolNegotiator plaintext =
+            InternalProtocolNegotiators.serverPlaintext();
+
+    /** @param second the protocol for clients that do not use gRPC */
+    ClientProtocolNegotiator(ClientPortTls serverTls, ClientLimits limits, Optional<NonGrpcProtocol> second) {
+        this.serverTls = serverTls;
+        this.limits = limits;
+        this.second = second;
+    }
+
+    @Override
+    public AsciiString scheme() {
+        return plaintext.scheme();
+    }
+
+    @Override
+    public ChannelHandler newHandler(GrpcHttp2ConnectionHandler grpcHandler) {
+        return new ProtocolDetector(grpcHandler);
+    }
+
+    @Override
+    public void close() {
+        plaintext.close();
+    }
+
+    private static final class TrackedConnection implements IdleConnectionTracker.Connection {
+
+        private final Channel channel;
+        private final Http2Connection calls;
+        private volatile NonGrpcProtocol.@Nullable Handler otherCalls;
+
+        TrackedConnection(Channel channel, Http2Connection calls) {
+            this.channel = channel;
+            this.calls = calls;
+        }
+
+        @Override
+        public int newestCall() {
+            NonGrpcProtocol.Handler others = otherCalls;
+            return others == null ? calls.remote().lastStreamCreated() : others.newestCall();
+        }
+
+        @Override
+        public boolean hasCalls() {
+            NonGrpcProtocol.Handler others = otherCalls;
+            return others == null ? calls.numActiveStreams() > 0 : others.hasCalls();
+        }
+
+        @Override
+        public void end() {
+            var unused = channel.close();
+        }
+    }
+
+    private final class ProtocolDetector extends TlsDetector {
+
+        private final GrpcHttp2ConnectionHandler grpcHandler;
+
+        /** The reason why the connection is rejected, or empty if it is accepted. */
+        private Optional<String> refusal = Optional.empty();
+
+        private @Nullable TrackedConnection guest;
+        private @Nullable Http2FrameSizeUpgrade largeFrames;
+
+        ProtocolDetector(GrpcHttp2ConnectionHandler grpcHandler) {
+            this.grpcHandler = grpcHandler;
+        }
+
+        @Override
+        public void handlerAdded(ChannelHandlerContext channel) {
+            ConnectionLimit connections = limits.connections();
+            TrackedConnection come = new TrackedConnection(channel.channel(), grpcHandler.connection());
+            guest = come;
+            largeFrames = Http2FrameSizeUpgrade.prepare(channel.channel(), grpcHandler);
+            refusal = refusal(channel.channel(), come);
+            connections.checked();
+            if (refusal.isEmpty()) {
+                var unused = channel.channel().closeFuture().addListener(over -> connections.closed(come));
+            } else if (connections.mayNotify(channel.channel().remoteAddress())) {
+                var unused = channel.channel().closeFuture().addListener(over -> connections.notified());
+                closeLater(channel);
+            } else {
+                come.end();
+            }
+        }
+
+        private Optional<String> refusal(Channel channel, TrackedConnection guest) {
+            PerAddressConnectionLimit addresses = limits.addresses();
+            SocketAddress from = channel.remoteAddress();
+            if (!addresses.opened(from)) {
+                return Optional.of(addresses.reason());
+            }
+            var unused = channel.closeFuture().addListener(over -> addresses.closed(from));
+            return limits.connections().opened(guest)
+                    ? Optional.empty()
+                    : Optional.of(limits.connections().reason());
+        }
+
+        @Override
+        protected void onDetected(ChannelHandlerContext channel, boolean encrypted) {
+            if (refusal.isPresent()) {
+                reject(channel, encrypted, serverTls.context(), refusal.get());
+            } else if (!encrypted && serverTls.isRequired()) {
+                reject(channel, false, serverTls.context(), TLS_ONLY);
+            } else {
+                InternalProtocolNegotiator.ProtocolNegotiator way =
+                        encrypted ? InternalProtocolNegotiators.serverTls(serverTls.context()) : plaintext;
+                if (encrypted && second.isPresent()) {
+                    channel.pipeline().addAfter(channel.name(), null, new HelloLook(way));
+                } else {
+                    accept(channel, way.newHandler(grpcHandler));
+                }
+            }
+        }
+
+        @Override
+        protected boolean acceptRemoting(ChannelHandlerContext channel) {
+            if (second.isEmpty()) {
+                return false;
+            }
+            takeFrames(channel, refusal.or(() -> serverTls.isRequired() ? Optional.of(TLS_ONLY) : Optional.empty()));
+            return true;
+        }
+
+        /** Replaces gRPC's handlers, which would wait for HTTP/2, with the handler of the second protocol. */
+        private ClientConnection takeFrames(ChannelHandlerContext channel, Optional<String> reason) {
+            ChannelPipeline pipeline = channel.pipeline();
+            while (pipeline.last() != channel.handler()) {
+                pipeline.removeLast();
+            }
+            ClientConnection connection = new ClientConnection(limits, null, () -> {});
+            connection.ready(
+                    channel.channel().remoteAddress(), channel.channel().localAddress());
+            NonGrpcProtocol.Handler handler = second.orElseThrow().handler(connection, reason);
+            if (guest != null) {
+                guest.otherCalls = handler;
+            }
+            pipeline.addLast(handler);
+            var unused = channel.channel().closeFuture().addListener(over -> connection.close());
+            return connection;
+        }
+
+        /**
+         * Selects the protocol of a TLS connection from its ClientHello: gRPC clients send ALPN, and remoting clients
+         * do not.
+         */
+        private final class HelloLook extends SslClientHelloHandler<Boolean> {
+
+            private final InternalProtocolNegotiator.ProtocolNegotiator grpcWay;
+
+            HelloLook(InternalProtocolNegotiator.ProtocolNegotiator grpcWay) {
+                this.grpcWay = grpcWay;
+            }
+
+            @Override
+            protected Future<Boolean> lookup(ChannelHandlerContext channel, @Nullable ByteBuf hello) {
+                return channel.executor().newSucceededFuture(hello == null || TlsClientHelloParser.hasAlpn(hello));
+            }
+
+            @Override
+            protected void onLookupComplete(ChannelHandlerContext channel, Future<Boolean> namesProtocols) {
+                if (Boolean.TRUE.equals(namesProtocols.getNow())) {
+                    accept(channel, grpcWay.newHandler(grpcHandler));
+                } else {
+                    ClientConnection connection = takeFrames(channel, Optional.empty());
+                    SslHandler tls = serverTls.context().newHandler(channel.alloc());
+                    channel.pipeline().addAfter(channel.name(), null, tls);
+                    var unused = tls.handshakeFuture().addListener(done -> {
+                        if (done.isSuccess()) {
+                            SSLSession session = tls.engine().getSession();
+                            connection.identify(
+                                    serverTls.user(session).orElse(""),
+                                    ConnectionLifecycleFilter.issuedMillis(session),
+                                    false,
+                                    false);
+                        }
+                    });
+                }
+                channel.pipeline().remove(this);
+            }
+        }
+
+        @Override
+        protected ProtocolNegotiationEvent onNegotiation(ProtocolNegotiationEvent event) {
+            ClientConnection connection = new ClientConnection(
+                    limits,
+                    RequestFlowController.install(grpcHandler, limits),
+                    Objects.requireNonNull(largeFrames)::enable);
+            return InternalProtocolNegotiationEvent.withAttributes(
+                    event,
+                    InternalProtocolNegotiationEvent.getAttributes(event).toBuilder()
+                            .set(ClientConnection.KEY, connection)
+                            .build());
+        }
+    }
+}

@@ -1,0 +1,97 @@
+package io.argosy.server.listener;
+
+import io.grpc.netty.shaded.io.netty.channel.ChannelConfig;
+import io.grpc.netty.shaded.io.netty.channel.RecvByteBufAllocator;
+import io.grpc.netty.shaded.io.netty.channel.ServerChannelRecvByteBufAllocator;
+import io.grpc.netty.shaded.io.netty.util.UncheckedBooleanSupplier;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
+
+/**
+ * Throttles accepting connections to the rate at which they are checked against the connection limit. Each accepted
+ * connection holds a file descriptor, so a burst could use up the descriptors that the log needs.
+ *
+ * <p>This class is a buffer allocator because Netty asks the allocator how many connections to accept at a time, and
+ * gRPC offers no other access to its listening socket. It runs on the accept thread, except for the timer that ends a
+ * pause.
+ */
+final class ConnectionAcceptThrottle implements RecvByteBufAllocator {
+
+    static final int AHEAD_MAX = 16;
+
+    private static final Executor PAUSE = CompletableFuture.delayedExecutor(5, TimeUnit.MILLISECONDS, Runnable::run);
+
+    /**
+     * The maximum number of consecutive pauses, so that a connection that closed before its check cannot block
+     * accepting forever.
+     */
+    private static final int PAUSES_MAX = 100;
+
+    private final LongSupplier checkedCount;
+
+    /** @param checkedCount supplies the number of connections checked so far */
+    ConnectionAcceptThrottle(LongSupplier checkedCount) {
+        this.checkedCount = checkedCount;
+    }
+
+    @Override
+    public ExtendedHandle newHandle() {
+        return new ThrottlingHandle((ExtendedHandle) new ServerChannelRecvByteBufAllocator().newHandle());
+    }
+
+    private final class ThrottlingHandle extends DelegatingHandle implements ExtendedHandle {
+
+        private final ExtendedHandle handle;
+        private final AtomicLong accepted = new AtomicLong(checkedCount.getAsLong());
+
+        ThrottlingHandle(ExtendedHandle handle) {
+            super(handle);
+            this.handle = handle;
+        }
+
+        @Override
+        public void reset(ChannelConfig port) {
+            super.reset(port);
+            if (isAhead()) {
+                port.setAutoRead(false);
+                resumeLater(port, 0);
+            }
+        }
+
+        @Override
+        public void incMessagesRead(int connections) {
+            super.incMessagesRead(connections);
+            accepted.addAndGet(connections);
+        }
+
+        @Override
+        public boolean continueReading() {
+            return !isAhead() && handle.continueReading();
+        }
+
+        @Override
+        public boolean continueReading(UncheckedBooleanSupplier moreToRead) {
+            return !isAhead() && handle.continueReading(moreToRead);
+        }
+
+        private boolean isAhead() {
+            return accepted.get() - checkedCount.getAsLong() >= AHEAD_MAX;
+        }
+
+        private void resumeLater(ChannelConfig port, int pauses) {
+            PAUSE.execute(() -> {
+                if (isAhead() && pauses < PAUSES_MAX) {
+                    resumeLater(port, pauses + 1);
+                    return;
+                }
+                if (isAhead()) {
+                    accepted.set(checkedCount.getAsLong());
+                }
+                port.setAutoRead(true);
+            });
+        }
+    }
+}

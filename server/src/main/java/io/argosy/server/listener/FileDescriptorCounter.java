@@ -1,0 +1,51 @@
+package io.argosy.server.listener;
+
+import com.sun.management.UnixOperatingSystemMXBean;
+import java.lang.management.ManagementFactory;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Reports the number of open file descriptors of a process, and their limit. */
+interface FileDescriptorCounter {
+
+    Logger log = LoggerFactory.getLogger(FileDescriptorCounter.class);
+
+    /** Returns the number of open file descriptors. The cost grows with that number. */
+    long open();
+
+    long max();
+
+    /**
+     * Returns a counter that falls back to its last result when counting fails, because counting itself needs a free
+     * descriptor.
+     */
+    static FileDescriptorCounter counted(LongSupplier open, LongSupplier max) {
+        AtomicLong last = new AtomicLong();
+        return new FileDescriptorCounter() {
+            @Override
+            public long open() {
+                try {
+                    last.set(open.getAsLong());
+                } catch (InternalError e) {
+                    log.debug("file descriptors cannot be counted, keeping the last count count={}", last, e);
+                }
+                return last.get();
+            }
+
+            @Override
+            public long max() {
+                return max.getAsLong();
+            }
+        };
+    }
+
+    /** Returns the counter for this process. It reports no limit on non-Unix systems. */
+    static FileDescriptorCounter ofProcess() {
+        if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean system) {
+            return counted(system::getOpenFileDescriptorCount, system::getMaxFileDescriptorCount);
+        }
+        return counted(() -> 0, () -> Integer.MAX_VALUE);
+    }
+}

@@ -1,0 +1,126 @@
+package io.argosy.server.listener;
+
+import io.argosy.wire.protocol.ClientHeaders;
+import io.grpc.Context;
+import io.grpc.Decompressor;
+import io.grpc.DecompressorRegistry;
+import io.grpc.Metadata;
+import io.grpc.ServerStreamTracer;
+import io.grpc.Status;
+import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.Optional;
+import java.util.zip.GZIPInputStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decompresses requests that a client sends with {@code grpc-encoding: gzip}. A request of an unauthenticated caller can
+ * expand to 64 KiB. Requests of all other callers are charged to an {@link DecompressionRateLimiter}.
+ *
+ * <p>For maintainers. gRPC does not tell a decompressor which call it works for, but it reads the decompressed stream in
+ * the call's context. A stream tracer puts a slot for the caller into that context.
+ */
+final class GzipRequestDecompressor extends ServerStreamTracer.Factory implements Decompressor {
+
+    private static final String GZIP = "gzip";
+    private static final Metadata.Key<String> ENCODING = ClientHeaders.key("grpc-encoding");
+    private static final Context.Key<CallerSlot> SLOT = Context.key("argosy-gzip-caller");
+    private static final ServerStreamTracer UNCOMPRESSED = new ServerStreamTracer() {};
+
+    private final DecompressionRateLimiter expansions = new DecompressionRateLimiter(System::nanoTime);
+
+    private record Caller(String user, ClientConnection connection) {}
+
+    private static final class CallerSlot extends ServerStreamTracer {
+
+        volatile Optional<Caller> admitted = Optional.empty();
+
+        @Override
+        public Context filterContext(Context context) {
+            return context.withValue(SLOT, this);
+        }
+    }
+
+    static NettyServerBuilder install(NettyServerBuilder builder) {
+        GzipRequestDecompressor gzip = new GzipRequestDecompressor();
+        return builder.addStreamTracerFactory(gzip)
+                .decompressorRegistry(DecompressorRegistry.getDefaultInstance().with(gzip, true));
+    }
+
+    /** Lets the starting call's requests expand beyond 64 KiB, charged to the given caller. */
+    static void admit(String user, ClientConnection connection) {
+        CallerSlot slot = SLOT.get();
+        if (slot != null) {
+            slot.admitted = Optional.of(new Caller(user, connection));
+        }
+    }
+
+    @Override
+    public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
+        return GZIP.equals(headers.get(ENCODING)) ? new CallerSlot() : UNCOMPRESSED;
+    }
+
+    @Override
+    public String getMessageEncoding() {
+        return GZIP;
+    }
+
+    @Override
+    public InputStream decompress(InputStream compressed) throws IOException {
+        return new LimitedStream(compressed.available(), new GZIPInputStream(compressed));
+    }
+
+    private final class LimitedStream extends InputStream {
+
+        private final int compressedBytes;
+        private final InputStream in;
+        private @Nullable Caller caller;
+        private long bytesMax;
+        private long bytes;
+
+        LimitedStream(int compressedBytes, InputStream in) {
+            this.compressedBytes = compressedBytes;
+            this.in = in;
+        }
+
+        @Override
+        public int read() throws IOException {
+            byte[] one = new byte[1];
+            return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
+        }
+
+        @Override
+        public int read(byte[] target, int offset, int length) throws IOException {
+            if (bytesMax == 0) {
+                caller = Optional.ofNullable(SLOT.get())
+                        .flatMap(slot -> slot.admitted)
+                        .orElse(null);
+                bytesMax = caller == null
+                        ? ClientListenerFactory.UNSOLICITED_BYTES_MAX
+                        : expansions.allowedBytes(caller.user, caller.connection, compressedBytes);
+            }
+            int read = in.read(target, offset, length);
+            bytes += Math.max(0, read);
+            if (bytes > bytesMax) {
+                throw Status.RESOURCE_EXHAUSTED
+                        .withDescription(
+                                caller == null
+                                        ? "a request of this size needs a valid access key"
+                                        : DecompressionRateLimiter.EXCEEDED)
+                        .asRuntimeException();
+            }
+            return read;
+        }
+
+        /** gRPC closes the stream whether or not it could parse the request. */
+        @Override
+        public void close() throws IOException {
+            if (caller != null) {
+                expansions.charge(caller.user, caller.connection, compressedBytes, bytes);
+                caller = null;
+            }
+            in.close();
+        }
+    }
+}

@@ -1,0 +1,77 @@
+package io.argosy.server.listener;
+
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Limits the connections per client IP address, so that one machine cannot use up all connections. Thread-safe. */
+final class PerAddressConnectionLimit {
+
+    private static final Logger log = LoggerFactory.getLogger(PerAddressConnectionLimit.class);
+
+    private static final long LOG_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+    private final int max;
+    private final LongSupplier nanoClock;
+
+    // Guarded by this.
+    private final Map<Object, Integer> open = new HashMap<>();
+    private long loggedNanos;
+    private long refusedSinceLine;
+
+    /** @param max the maximum number of connections per address, or 0 for no limit */
+    PerAddressConnectionLimit(int max, LongSupplier nanoClock) {
+        this.max = max;
+        this.nanoClock = nanoClock;
+        this.loggedNanos = nanoClock.getAsLong() - LOG_NANOS;
+    }
+
+    /** Returns whether the address may open another connection, and if so counts it until {@link #closed} is called. */
+    synchronized boolean opened(SocketAddress client) {
+        if (max == 0) {
+            return true;
+        }
+        Object machine = machine(client);
+        if (open.getOrDefault(machine, 0) >= max) {
+            logRejection(machine);
+            return false;
+        }
+        open.merge(machine, 1, Integer::sum);
+        return true;
+    }
+
+    synchronized void closed(SocketAddress client) {
+        open.computeIfPresent(machine(client), (machine, count) -> count == 1 ? null : count - 1);
+    }
+
+    /** Returns the error message for a rejected client. */
+    String reason() {
+        return "this server accepts at most " + max
+                + " connections from one address (client.connectionsPerAddress), and yours has reached that"
+                + " limit; share one client within a program";
+    }
+
+    private static Object machine(SocketAddress client) {
+        return client instanceof InetSocketAddress address ? address.getAddress() : client;
+    }
+
+    private void logRejection(Object machine) {
+        refusedSinceLine++;
+        long nowNanos = nanoClock.getAsLong();
+        if (nowNanos - loggedNanos >= LOG_NANOS) {
+            log.warn(
+                    "rejecting connections from an address that has reached client.connectionsPerAddress:"
+                            + " address={} max={} refused={}",
+                    machine,
+                    max,
+                    refusedSinceLine);
+            loggedNanos = nowNanos;
+            refusedSinceLine = 0;
+        }
+    }
+}

@@ -1,0 +1,372 @@
+package io.argosy.server.listener;
+
+import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Connection;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2ConnectionAdapter;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2ConnectionHandler;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Error;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Exception;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2FrameWriter;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2LocalFlowController;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Stream;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An HTTP/2 flow controller that makes a connection's large requests wait for memory. A client can always send the
+ * start of a request, and the rest only after the request is admitted. {@link StreamMessageMemoryTracker} does the same for each
+ * message of a stream. Runs on the connection's thread.
+ *
+ * <p>gRPC reads a message as fast as it arrives and replenishes the window before any handler sees the message. This
+ * class reads the message size from the stream's first frame. While a stream must wait, it withholds the window
+ * updates, so the client sends at most {@link #WINDOW_BYTES}. A request that fits into its first frame costs only the
+ * size check.
+ *
+ * <p>A client may still send frames for a closed stream, for example after a deadline. Netty then passes a null stream,
+ * and the bytes must still count toward the connection's window.
+ */
+final class RequestFlowController implements Http2LocalFlowController {
+
+    /** The initial stream window, which a client can send without being admitted. This is the HTTP/2 default. */
+    static final int WINDOW_BYTES = 65_535;
+
+    /** The connection-level window, which is replenished regardless of the state of individual streams. */
+    private static final int CONNECTION_WINDOW_BYTES = 8 << 20;
+
+    /** The size of a gRPC message header: a compression flag (1 byte) and the length (4 bytes). */
+    static final int MESSAGE_HEADER_BYTES = 5;
+
+    private final Http2ConnectionHandler handler;
+    private final Http2Connection connection;
+    private final Http2LocalFlowController flow;
+
+    /**
+     * The stream property that holds the flow-control state. For an {@link #expect expected} unary call, it is the
+     * {@link RequestSizeListener} before the first frame and {@link PartialRequest} afterwards. For other calls, it is null,
+     * {@link #KEPT_SMALL}, {@link #PROMPT} or the user's {@link ByteBudget} before the first frame, and
+     * {@link StreamMessageMemoryTracker} afterwards.
+     */
+    private final Http2Connection.PropertyKey key;
+
+    /** Holds the action that ends the probation of a stream. */
+    private final Http2Connection.PropertyKey probationKey;
+
+    private final ClientLimits limits;
+    private final ByteBudget connectionShare;
+
+    private volatile @Nullable ChannelHandlerContext context;
+
+    /** A unary request whose first frame has arrived. */
+    private static final class PartialRequest {
+        final RequestSizeListener request;
+        /** The bytes that are still to come; negative if the client has sent more than it announced. */
+        long missingBytes;
+        /** Whether the client may send more than its first window. */
+        boolean admitted;
+
+        int keptBytes;
+
+        PartialRequest(RequestSizeListener request, long missingBytes) {
+            this.request = request;
+            this.missingBytes = missingBytes;
+        }
+    }
+
+    /** Marks a stream of an unauthenticated caller. */
+    private static final Object KEPT_SMALL = new Object();
+
+    /** Marks a stream that is on probation while a message is incomplete. */
+    private static final Object PROMPT = new Object();
+
+    private RequestFlowController(Http2ConnectionHandler handler, ClientLimits limits) {
+        this.limits = limits;
+        this.connectionShare = limits.requests().newShare();
+        this.handler = handler;
+        this.connection = handler.connection();
+        this.flow = connection.local().flowController();
+        this.key = connection.newKey();
+        this.probationKey = connection.newKey();
+    }
+
+    static RequestFlowController install(Http2ConnectionHandler handler, ClientLimits limits) {
+        RequestFlowController gate = new RequestFlowController(handler, limits);
+        handler.connection().local().flowController(gate);
+        handler.connection().addListener(new Http2ConnectionAdapter() {
+            @Override
+            public void onStreamClosed(Http2Stream stream) {
+                if (stream.getProperty(gate.key) instanceof StreamMessageMemoryTracker messages) {
+                    messages.closed();
+                }
+                if (stream.getProperty(gate.probationKey) instanceof Runnable endProbation) {
+                    endProbation.run();
+                }
+            }
+        });
+        return gate;
+    }
+
+    /** Returns the share of the request memory for calls without a user. */
+    ByteBudget connectionShare() {
+        return connectionShare;
+    }
+
+    /** Enlarges the connection's window once the HTTP/2 handshake is complete. */
+    void open() throws Http2Exception {
+        flow.incrementWindowSize(connection.connectionStream(), CONNECTION_WINDOW_BYTES - WINDOW_BYTES);
+    }
+
+    /** Registers the unary request of the starting call and returns its stream ID. */
+    int expect(RequestSizeListener request) {
+        Http2Stream stream = newest();
+        stream.setProperty(key, request);
+        return stream.id();
+    }
+
+    /** Puts the starting call on probation, and aborts it if a message exceeds the initial window. */
+    void keepSmall(Duration lifetime) {
+        newest().setProperty(key, KEPT_SMALL);
+        var unused = putOnProbation(newest(), lifetime);
+    }
+
+    /** Charges the incomplete messages of the starting call to the given share. */
+    void chargeTo(ByteBudget share) {
+        newest().setProperty(key, share);
+    }
+
+    /** See {@link ClientConnection#putOnProbation}. */
+    Runnable putOnProbation(int stream, Duration time) {
+        return putOnProbation(connection.stream(stream), time);
+    }
+
+    /** See {@link ClientConnection#expectPromptMessages}. */
+    void expectPromptMessages() {
+        newest().setProperty(key, PROMPT);
+    }
+
+    private Runnable putOnProbation(Http2Stream stream, Duration time) {
+        Runnable abort = () -> abort(stream, "the request has not arrived in time");
+        Future<?> timer = context().executor().schedule(abort, time.toNanos(), TimeUnit.NANOSECONDS);
+        Runnable end = () -> {
+            timer.cancel(false);
+            limits.callsOnProbation().remove(abort);
+        };
+        stream.setProperty(probationKey, end);
+        limits.callsOnProbation().add(abort);
+        return end;
+    }
+
+    /**
+     * Aborts a call with an HTTP/2 stream error, so that the call's handler is notified. Can be called on any thread.
+     */
+    private void abort(Http2Stream stream, String reason) {
+        ChannelHandlerContext current = context();
+        current.executor().execute(() -> {
+            if (connection.stream(stream.id()) == stream) {
+                handler.onError(
+                        current, false, Http2Exception.streamError(stream.id(), Http2Error.ENHANCE_YOUR_CALM, reason));
+            }
+        });
+    }
+
+    void reset(int stream) {
+        ChannelHandlerContext current = context();
+        current.executor().execute(() -> {
+            if (connection.stream(stream) != null) {
+                var unused = handler.resetStream(current, stream, Http2Error.CANCEL.code(), current.newPromise());
+                current.flush();
+            }
+        });
+    }
+
+    /**
+     * Enlarges the window of the starting call, which must limit its own memory use. Has no effect after
+     * {@link #keepSmall}.
+     */
+    void widen(int windowBytes) throws Http2Exception {
+        if (newest().getProperty(key) != KEPT_SMALL) {
+            flow.incrementWindowSize(newest(), windowBytes - WINDOW_BYTES);
+        }
+    }
+
+    private ChannelHandlerContext context() {
+        ChannelHandlerContext current = context;
+        if (current == null) {
+            throw new IllegalStateException("a request came before the connection was there");
+        }
+        return current;
+    }
+
+    private Http2Stream newest() {
+        return connection.stream(connection.remote().lastStreamCreated());
+    }
+
+    @Override
+    public void receiveFlowControlledFrame(@Nullable Http2Stream stream, ByteBuf data, int padding, boolean endOfStream)
+            throws Http2Exception {
+        flow.receiveFlowControlledFrame(stream, data, padding, endOfStream);
+        if (stream == null || !data.isReadable()) {
+            return;
+        }
+        Object known = stream.getProperty(key);
+        if (known instanceof PartialRequest arriving) {
+            arrived(arriving, data.readableBytes());
+        } else if (known instanceof StreamMessageMemoryTracker messages) {
+            messages.read(data);
+        } else if (known instanceof RequestSizeListener request) {
+            firstFrame(stream, request, data, endOfStream);
+        } else {
+            StreamMessageMemoryTracker messages = new StreamMessageMemoryTracker(
+                    known instanceof ByteBudget share ? share : connectionShare,
+                    known == KEPT_SMALL ? WINDOW_BYTES : ClientListenerFactory.INBOUND_BYTES_MAX,
+                    context().executor(),
+                    new CountedStream(stream, known));
+            stream.setProperty(key, messages);
+            messages.read(data);
+        }
+    }
+
+    private void firstFrame(Http2Stream stream, RequestSizeListener request, ByteBuf data, boolean endOfStream) {
+        int sizeBytes = data.readableBytes() < MESSAGE_HEADER_BYTES
+                ? ClientListenerFactory
+                        .REQUEST_BYTES_MAX // Real clients never split the header, so assume the maximum size.
+                : (int) Math.min(Integer.MAX_VALUE, data.getUnsignedInt(data.readerIndex() + 1));
+        PartialRequest arriving = new PartialRequest(request, (long) MESSAGE_HEADER_BYTES + sizeBytes);
+        stream.setProperty(key, arriving);
+        arriving.admitted = endOfStream || sizeBytes <= ClientListenerFactory.UNSOLICITED_BYTES_MAX;
+        if (!endOfStream) {
+            request.announced(sizeBytes, arriving.admitted ? () -> {} : () -> admit(stream, arriving, sizeBytes));
+            arrived(arriving, data.readableBytes());
+        }
+    }
+
+    /**
+     * Counts received bytes and stops the stream if they exceed the announced size. gRPC would otherwise read a second
+     * request of any size, for which no memory is reserved.
+     */
+    private static void arrived(PartialRequest arriving, int bytes) {
+        boolean wasWithin = arriving.missingBytes >= 0;
+        arriving.missingBytes -= bytes;
+        if (wasWithin && arriving.missingBytes < 0) {
+            arriving.admitted = false;
+            arriving.request.exceeded();
+        }
+    }
+
+    private final class CountedStream implements StreamMessageMemoryTracker.StreamControl {
+
+        private final Http2Stream stream;
+        private final @Nullable Object mark;
+
+        CountedStream(Http2Stream stream, @Nullable Object mark) {
+            this.stream = stream;
+            this.mark = mark;
+        }
+
+        @Override
+        public Optional<Runnable> probation() {
+            if (mark == PROMPT) {
+                return Optional.of(putOnProbation(stream, ClientListenerFactory.UNAUTHENTICATED_REQUEST_MAX));
+            }
+            return mark == KEPT_SMALL ? Optional.of(() -> {}) : Optional.empty();
+        }
+
+        @Override
+        public void resume(int keptBytes) {
+            ChannelHandlerContext current = context();
+            try {
+                if (keptBytes > 0 && flow.consumeBytes(stream, keptBytes)) {
+                    current.flush();
+                }
+            } catch (Http2Exception e) {
+                current.fireExceptionCaught(e);
+            }
+        }
+
+        @Override
+        public void end() {
+            abort(stream, "there is no memory for so long a message");
+        }
+    }
+
+    private void admit(Http2Stream stream, PartialRequest arriving, int sizeBytes) {
+        ChannelHandlerContext current = context();
+        if (!current.executor().inEventLoop()) {
+            current.executor().execute(() -> admit(stream, arriving, sizeBytes));
+            return;
+        }
+        arriving.admitted = true;
+        // While a connection is closing, its closed streams are still listed.
+        if (connection.stream(stream.id()) != stream || stream.state() == Http2Stream.State.CLOSED) {
+            return; // The client has disconnected.
+        }
+        try {
+            // Open the window for the whole request, so that the client needs no further window updates.
+            flow.incrementWindowSize(stream, sizeBytes);
+            flow.consumeBytes(stream, arriving.keptBytes);
+            current.flush();
+        } catch (Http2Exception e) {
+            current.fireExceptionCaught(e);
+        }
+    }
+
+    @Override
+    public boolean consumeBytes(@Nullable Http2Stream stream, int bytes) throws Http2Exception {
+        Object known = stream == null ? null : stream.getProperty(key);
+        if (known instanceof PartialRequest arriving && !arriving.admitted) {
+            arriving.keptBytes += bytes;
+            return false;
+        }
+        if (known instanceof StreamMessageMemoryTracker messages && !messages.consumed(bytes)) {
+            return false;
+        }
+        return flow.consumeBytes(stream, bytes);
+    }
+
+    // ---- delegated unchanged ----
+
+    @Override
+    public void channelHandlerContext(ChannelHandlerContext newContext) throws Http2Exception {
+        context = newContext;
+        flow.channelHandlerContext(newContext);
+    }
+
+    @Override
+    public Http2LocalFlowController frameWriter(Http2FrameWriter writer) {
+        flow.frameWriter(writer);
+        return this;
+    }
+
+    @Override
+    public int unconsumedBytes(Http2Stream stream) {
+        return flow.unconsumedBytes(stream);
+    }
+
+    @Override
+    public int initialWindowSize(Http2Stream stream) {
+        return flow.initialWindowSize(stream);
+    }
+
+    @Override
+    public void initialWindowSize(int bytes) throws Http2Exception {
+        flow.initialWindowSize(bytes);
+    }
+
+    @Override
+    public int initialWindowSize() {
+        return flow.initialWindowSize();
+    }
+
+    @Override
+    public int windowSize(Http2Stream stream) {
+        return flow.windowSize(stream);
+    }
+
+    @Override
+    public void incrementWindowSize(Http2Stream stream, int bytes) throws Http2Exception {
+        flow.incrementWindowSize(stream, bytes);
+    }
+}

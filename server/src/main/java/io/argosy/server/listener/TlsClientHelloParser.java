@@ -1,0 +1,44 @@
+package io.argosy.server.listener;
+
+import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
+
+/**
+ * Checks a TLS ClientHello for the ALPN extension. Layout in bytes: version (2), random (32), session ID (1 + n),
+ * ciphers (2 + n), compression methods (1 + n), extensions.
+ */
+final class TlsClientHelloParser {
+
+    private static final int VERSION_AND_RANDOM_BYTES = 34;
+
+    /** The type number of the ALPN extension, which lists the client's application protocols. */
+    private static final int PROTOCOLS = 16;
+
+    private TlsClientHelloParser() {}
+
+    /**
+     * Returns whether the message has the ALPN extension. Returns true for a malformed message, so that gRPC reports
+     * the error.
+     */
+    static boolean hasAlpn(ByteBuf hello) {
+        ByteBuf in = hello.slice();
+        try {
+            in.skipBytes(VERSION_AND_RANDOM_BYTES);
+            in.skipBytes(in.readUnsignedByte());
+            in.skipBytes(in.readUnsignedShort());
+            in.skipBytes(in.readUnsignedByte());
+            if (!in.isReadable()) {
+                return false;
+            }
+            in.skipBytes(Short.BYTES);
+            while (in.isReadable()) {
+                if (in.readUnsignedShort() == PROTOCOLS) {
+                    return true;
+                }
+                in.skipBytes(in.readUnsignedShort());
+            }
+            return false;
+        } catch (IndexOutOfBoundsException e) {
+            return true;
+        }
+    }
+}

@@ -1,0 +1,119 @@
+package io.argosy.server.ops;
+
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
+import io.argosy.server.config.HostPort;
+import io.argosy.server.process.ServerStartException;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The HTTP server for {@code /metrics} (Prometheus text), {@code /livez} (always 200) and {@code /readyz} (200, or 503
+ * with one line per reason, followed by any notes for operators). It has no authentication and is meant for loopback.
+ */
+public final class MetricsAndHealthServer implements AutoCloseable {
+
+    private static final Logger log = LoggerFactory.getLogger(MetricsAndHealthServer.class);
+
+    private static final String PLAIN_TEXT = "text/plain; charset=utf-8";
+
+    private static final long STOP_SECONDS_MAX = 5;
+
+    private final HttpServer http;
+    private final ExecutorService threads;
+
+    private MetricsAndHealthServer(HttpServer http, ExecutorService threads) {
+        this.http = http;
+        this.threads = threads;
+    }
+
+    /** @throws ServerStartException if the address cannot be bound */
+    public static MetricsAndHealthServer start(HostPort listen, ServerMetrics metrics, ReadinessChecks readiness) {
+        HttpServer http;
+        try {
+            http = HttpServerFactory.bind(listen.resolve(), "ops");
+        } catch (IOException e) {
+            throw ServerStartException.cannotListen("ops", listen, e);
+        }
+        http.createContext("/", exchange -> serve(exchange, metrics, readiness));
+        http.start();
+        return new MetricsAndHealthServer(http, (ExecutorService) http.getExecutor());
+    }
+
+    /** Returns the bound port, which is useful if the configured port is 0. */
+    public int port() {
+        return http.getAddress().getPort();
+    }
+
+    /** Waits briefly for running scrapes, so that the caller can close what they read. A second call does nothing. */
+    @Override
+    public synchronized void close() {
+        if (threads.isShutdown()) {
+            return;
+        }
+        http.stop(0);
+        threads.shutdownNow();
+        try {
+            if (!threads.awaitTermination(STOP_SECONDS_MAX, TimeUnit.SECONDS)) {
+                log.warn("a scrape is still running after {} s, stopping without it", STOP_SECONDS_MAX);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private static void serve(HttpExchange exchange, ServerMetrics metrics, ReadinessChecks readiness)
+            throws IOException {
+        try (exchange) {
+            String method = exchange.getRequestMethod();
+            if (!method.equals("GET") && !method.equals("HEAD")) {
+                exchange.getResponseHeaders().set("Allow", "GET, HEAD");
+                answer(exchange, 405, PLAIN_TEXT, "only GET\n");
+                return;
+            }
+            switch (exchange.getRequestURI().getPath()) {
+                case "/metrics" -> answer(exchange, 200, ServerMetrics.CONTENT_TYPE, metrics.scrape());
+                case "/livez" -> answer(exchange, 200, PLAIN_TEXT, "ok\n");
+                case "/readyz" -> answerReadiness(exchange, readiness);
+                case "/" -> answer(exchange, 200, PLAIN_TEXT, "/metrics\n/livez\n/readyz\n");
+                default -> answer(exchange, 404, PLAIN_TEXT, "not found: /metrics, /livez and /readyz are here\n");
+            }
+        } catch (RuntimeException e) {
+            // A failing gauge must fail the scrape, but must not kill the server's thread.
+            log.warn("ops request failed path={}", exchange.getRequestURI(), e);
+        }
+    }
+
+    private static void answerReadiness(HttpExchange exchange, ReadinessChecks readiness) throws IOException {
+        Map<String, String> problems = readiness.problems();
+        boolean ready = problems.isEmpty();
+        answer(
+                exchange,
+                ready ? 200 : 503,
+                PLAIN_TEXT,
+                (ready ? "ready\n" : lines(problems)) + lines(readiness.notes()));
+    }
+
+    private static String lines(Map<String, String> texts) {
+        return texts.entrySet().stream()
+                .map(text -> text.getKey() + ": " + text.getValue() + "\n")
+                .collect(Collectors.joining());
+    }
+
+    private static void answer(HttpExchange exchange, int status, String contentType, String body) throws IOException {
+        byte[] bytes = body.getBytes(StandardCharsets.UTF_8);
+        exchange.getResponseHeaders().set("Content-Type", contentType);
+        if (exchange.getRequestMethod().equals("HEAD")) {
+            exchange.sendResponseHeaders(status, -1);
+            return;
+        }
+        exchange.sendResponseHeaders(status, bytes.length);
+        exchange.getResponseBody().write(bytes);
+    }
+}

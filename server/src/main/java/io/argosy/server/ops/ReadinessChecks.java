@@ -1,0 +1,65 @@
+package io.argosy.server.ops;
+
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Supplier;
+
+/**
+ * Tracks whether the process is ready for traffic, and if not, why. The process is not ready while starting, depends on
+ * the registered checks after {@link #open}, and is not ready again after {@link #close}. Thread-safe.
+ */
+public final class ReadinessChecks {
+
+    private final CopyOnWriteArrayList<Check> checks = new CopyOnWriteArrayList<>();
+    private final CopyOnWriteArrayList<Check> notes = new CopyOnWriteArrayList<>();
+    private volatile Optional<String> closed = Optional.of("starting");
+
+    /**
+     * Adds a readiness check.
+     *
+     * @param problem returns a description of the problem, or empty if the check passes; must not block
+     */
+    public void check(String name, Supplier<Optional<String>> problem) {
+        checks.add(new Check(name, problem));
+    }
+
+    /** Adds a note for operators that, unlike a {@link #check}, does not affect readiness. */
+    public void note(String name, Supplier<Optional<String>> note) {
+        notes.add(new Check(name, note));
+    }
+
+    /** Marks startup as complete. From now on, the checks determine readiness. */
+    public void open() {
+        closed = Optional.empty();
+    }
+
+    /** Marks the process as not ready, regardless of the checks. */
+    public void close(String reason) {
+        closed = Optional.of(reason);
+    }
+
+    /** Returns the reasons why the process is not ready, by check name. The map is empty if the process is ready. */
+    public Map<String, String> problems() {
+        Map<String, String> problems = new LinkedHashMap<>();
+        closed.ifPresent(reason -> problems.put("process", reason));
+        answer(checks, problems);
+        return problems;
+    }
+
+    /** Returns the current notes for operators, by name. */
+    public Map<String, String> notes() {
+        Map<String, String> answers = new LinkedHashMap<>();
+        answer(notes, answers);
+        return answers;
+    }
+
+    private static void answer(Iterable<Check> asked, Map<String, String> answers) {
+        for (Check check : asked) {
+            check.problem().get().ifPresent(text -> answers.put(check.name(), text));
+        }
+    }
+
+    private record Check(String name, Supplier<Optional<String>> problem) {}
+}

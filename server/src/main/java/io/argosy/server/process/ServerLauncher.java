@@ -1,0 +1,168 @@
+package io.argosy.server.process;
+
+import io.argosy.server.config.ConfigException;
+import io.argosy.server.config.ConfigKey;
+import io.argosy.server.config.ConfigReference;
+import io.argosy.server.config.ResolvedConfig;
+import io.argosy.server.config.ServerArguments;
+import java.io.PrintStream;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs a server process: parses the command line, loads the configuration, starts the server and stops it on shutdown.
+ *
+ * @param name the command name, {@code broker} or {@code namesrv}
+ * @param binder validates the configuration and returns the starter, or throws {@link ConfigException} or
+ *     {@link ServerStartException}. {@code --check} stops after this step, so it should do all validation that needs no ports
+ *     or data
+ */
+public record ServerLauncher(String name, List<ConfigKey<?>> keys, Function<ResolvedConfig, Starter> binder) {
+
+    private static final Logger log = LoggerFactory.getLogger(ServerLauncher.class);
+
+    public ServerLauncher {
+        keys = List.copyOf(keys);
+    }
+
+    /** Starts a server whose configuration has been validated. */
+    public interface Starter {
+        /** Starts the server and returns a handle that stops it. Throws {@link ServerStartException} on failure. */
+        AutoCloseable start();
+
+        /**
+         * Like {@link #start()}, for a server that reloads its configuration while running.
+         *
+         * @param again reloads the configuration, or throws {@link ConfigException}
+         */
+        default AutoCloseable start(Supplier<ResolvedConfig> again) {
+            return start();
+        }
+
+        /** Returns warnings about settings that are allowed but usually wrong, one line each. */
+        default List<String> warnings() {
+            return List.of();
+        }
+
+        /**
+         * Returns errors that fail {@code --check} and a first start. If the server has run here before, they are only
+         * warnings, because an upgrade must not break a working installation.
+         */
+        default List<String> mistakes() {
+            return List.of();
+        }
+
+        /**
+         * Returns problems with this machine, one line each. They are separate from warnings because {@code --check}
+         * may run on another machine.
+         */
+        default List<String> machineProblems() {
+            return List.of();
+        }
+
+        /** Returns whether the server may have run here before. */
+        default boolean mayHaveRun() {
+            return true;
+        }
+    }
+
+    /**
+     * Starts the server, which runs until SIGTERM. If startup fails, exits with an {@link ExitCode} even if threads are
+     * still running.
+     */
+    public void run(String[] args) {
+        StartResult started = start(List.of(args), System.getenv(), System.out, System.err);
+        if (started.server().isEmpty()) {
+            System.exit(started.exitCode().value());
+        }
+        AutoCloseable server = started.server().get();
+        Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(server), "shutdown"));
+    }
+
+    /** @param server the running server, or empty if startup failed or only information was printed */
+    record StartResult(ExitCode exitCode, Optional<AutoCloseable> server) {}
+
+    StartResult start(List<String> args, Map<String, String> environment, PrintStream out, PrintStream err) {
+        try {
+            ServerArguments arguments = ServerArguments.parse(args);
+            if (arguments.help()) {
+                out.print(usage());
+                return ended(ExitCode.OK);
+            }
+            if (arguments.version()) {
+                out.println("argosy " + name + " " + ServerVersion.current());
+                return ended(ExitCode.OK);
+            }
+            ResolvedConfig config = arguments.load(keys, environment);
+            Starter starter = binder.apply(config);
+            List<String> mistakes = starter.mistakes();
+            if (!mistakes.isEmpty() && !starter.mayHaveRun()) {
+                throw new ConfigException(mistakes);
+            }
+            if (arguments.check()) {
+                config.all().forEach(out::println);
+                List<String> warnings = Stream.concat(mistakes.stream(), starter.warnings().stream())
+                        .toList();
+                warnings.forEach(warning -> err.println("warning: " + warning));
+                starter.machineProblems().forEach(problem -> err.println("this machine: " + problem));
+                out.println(
+                        warnings.isEmpty()
+                                ? "configuration is fine"
+                                : "configuration can be used, but look at the warnings");
+                return ended(ExitCode.OK);
+            }
+            log.info("starting {} version={} java={}", name, ServerVersion.current(), Runtime.version());
+            config.changed().forEach(setting -> log.info("setting {}", setting));
+            mistakes.forEach(log::warn);
+            starter.warnings().forEach(log::warn);
+            return new StartResult(ExitCode.OK, Optional.of(starter.start(() -> arguments.load(keys, environment))));
+        } catch (ConfigException e) {
+            err.println("The " + name + " cannot start, its configuration is invalid:");
+            e.problems().forEach(problem -> err.println("  " + problem));
+            return ended(ExitCode.BAD_CONFIGURATION);
+        } catch (ServerStartException e) {
+            log.debug("start failed", e);
+            err.println("The " + name + " cannot start: " + e.getMessage());
+            return ended(e.exitCode());
+        } catch (RuntimeException | Error e) {
+            log.error("start failed", e);
+            err.println("The " + name + " cannot start: " + describe(e));
+            return ended(ExitCode.START_FAILED);
+        }
+    }
+
+    private static String describe(Throwable failure) {
+        if (failure instanceof OutOfMemoryError) {
+            return failure.getMessage()
+                    + ". Give the process more memory (-Xmx), or where threads are short a higher limit"
+                    + " (ulimit -u, TasksMax of a systemd unit, pids of a container)";
+        }
+        return failure instanceof LinkageError ? String.valueOf(failure.getMessage()) : failure.toString();
+    }
+
+    private static StartResult ended(ExitCode code) {
+        return new StartResult(code, Optional.empty());
+    }
+
+    private void stop(AutoCloseable server) {
+        log.info("stopping {}", name);
+        try {
+            server.close();
+            log.info("stopped {}", name);
+        } catch (Exception e) {
+            log.error("stop failed", e);
+        }
+    }
+
+    private String usage() {
+        return "Usage: " + name
+                + " [--config FILE] [--check] [--version] [--help] [--KEY=VALUE]... [--set KEY=VALUE]..."
+                + "\n\nDefault < file < environment < flag. All keys:\n\n" + ConfigReference.plain(keys);
+    }
+}

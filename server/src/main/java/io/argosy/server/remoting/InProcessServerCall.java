@@ -1,0 +1,141 @@
+package io.argosy.server.remoting;
+
+import com.google.protobuf.ByteString;
+import io.grpc.Attributes;
+import io.grpc.Context;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
+import io.grpc.ServerMethodDefinition;
+import io.grpc.Status;
+import java.util.Objects;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/** An in-process gRPC call on behalf of a remoting client. To its handler it looks like a call from the network. */
+public final class InProcessServerCall extends ServerCall<ByteString, ByteString> {
+
+    /** The timeout of a call without a deadline. */
+    public static final long NO_DEADLINE = 0;
+
+    private static final Executor HERE = Runnable::run;
+
+    /** Receives the responses of a call, on any thread. */
+    public interface ResponseListener {
+
+        void next(ByteString message);
+
+        /** Called once, when the call has ended. */
+        void end(Status status);
+    }
+
+    private final ServerMethodDefinition<ByteString, ByteString> method;
+    private final Attributes attributes;
+    private final ScheduledExecutorService timer;
+    private final ResponseListener answers;
+    private ServerCall.@Nullable Listener<ByteString> handler;
+    private Context.@Nullable CancellableContext time;
+    // Guarded by this.
+    private boolean closed;
+
+    InProcessServerCall(
+            ServerMethodDefinition<ByteString, ByteString> method,
+            Attributes attributes,
+            ScheduledExecutorService timer,
+            ResponseListener answers) {
+        this.method = method;
+        this.attributes = attributes;
+        this.timer = timer;
+        this.answers = answers;
+    }
+
+    /** @param nanos the timeout after which the call is cancelled, or {@link #NO_DEADLINE} */
+    public void start(Metadata headers, long nanos) {
+        Context.CancellableContext context = nanos == NO_DEADLINE
+                ? Context.ROOT.withCancellation()
+                : Context.ROOT.withDeadlineAfter(nanos, TimeUnit.NANOSECONDS, timer);
+        time = context;
+        context.run(() -> handler = method.getServerCallHandler().startCall(this, headers));
+        context.addListener(unused -> cancel(Status.DEADLINE_EXCEEDED), HERE);
+    }
+
+    /** Passes a request message to the handler. */
+    public void send(ByteString message) {
+        listener().onMessage(message);
+    }
+
+    /** Tells the handler that no more request messages follow. */
+    void halfClose() {
+        listener().onHalfClose();
+    }
+
+    private ServerCall.Listener<ByteString> listener() {
+        return Objects.requireNonNull(handler, "the call has not begun");
+    }
+
+    /** Cancels the call. Does nothing if the call has already ended. */
+    public void cancel(Status why) {
+        if (ended()) {
+            listener().onCancel();
+            answers.end(why);
+            cancelContext();
+        }
+    }
+
+    /** Tells the handler that the client has read all responses. */
+    void read() {
+        listener().onComplete();
+    }
+
+    private synchronized boolean ended() {
+        boolean first = !closed;
+        closed = true;
+        return first;
+    }
+
+    private void cancelContext() {
+        if (time != null) {
+            time.cancel(null);
+        }
+    }
+
+    @Override
+    public void request(int messages) {
+        // No flow control is needed: a call has one request message, or a few small ones.
+    }
+
+    @Override
+    public void sendHeaders(Metadata headers) {
+        // Remoting responses have no gRPC headers.
+    }
+
+    @Override
+    public void sendMessage(ByteString message) {
+        answers.next(message);
+    }
+
+    @Override
+    public void close(Status status, Metadata trailers) {
+        if (ended()) {
+            answers.end(status);
+            cancelContext();
+        }
+    }
+
+    @Override
+    public synchronized boolean isCancelled() {
+        return closed;
+    }
+
+    @Override
+    public MethodDescriptor<ByteString, ByteString> getMethodDescriptor() {
+        return method.getMethodDescriptor();
+    }
+
+    @Override
+    public Attributes getAttributes() {
+        return attributes;
+    }
+}

@@ -1,0 +1,106 @@
+package io.argosy.server.remoting;
+
+import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
+import java.nio.ByteBuffer;
+
+/**
+ * Reads a header that is too large to buffer, and keeps only the fields that are needed to respond to its frame.
+ *
+ * <p>A binary header begins with these fields. In a JSON header they can follow the large part, so the top-level object
+ * is copied without the content of nested objects and long strings.
+ */
+final class OversizedHeaderReader {
+
+    /** Code (2), language (1), version (2), opaque (4) and flag (4). */
+    private static final int BINARY_FIXED_BYTES = 13;
+
+    private static final int KEPT_BYTES_MAX = 1 << 10;
+    private static final int STRING_BYTES_MAX = 64;
+
+    private final int second;
+    private final ByteBuffer kept = ByteBuffer.allocate(KEPT_BYTES_MAX);
+    private int missingBytes;
+
+    private int depth;
+    private boolean inString;
+    private boolean escaped;
+    private int stringBytes;
+
+    /** @param second the second number of the frame's prefix */
+    OversizedHeaderReader(int second) {
+        this.second = second;
+        this.missingBytes = RemotingFrame.headerBytes(second);
+    }
+
+    /**
+     * Consumes the bytes of the header that have arrived.
+     *
+     * @return whether the header is complete
+     * @throws IllegalArgumentException if the bytes are not a header
+     */
+    boolean read(ByteBuf in) {
+        int bytes = Math.min(missingBytes, in.readableBytes());
+        missingBytes -= bytes;
+        if (RemotingFrame.isBinary(second)) {
+            for (; bytes > 0 && kept.position() < BINARY_FIXED_BYTES; bytes--) {
+                kept.put(in.readByte());
+            }
+            in.skipBytes(bytes);
+        } else {
+            for (; bytes > 0; bytes--) {
+                readJson(in.readByte());
+            }
+        }
+        return missingBytes == 0;
+    }
+
+    private void readJson(byte next) {
+        if (inString) {
+            readString(next);
+            return;
+        }
+        if (next == '}' || next == ']') {
+            depth--;
+        }
+        keep(next);
+        if (next == '{' || next == '[') {
+            depth++;
+        }
+        inString = next == '"';
+        stringBytes = 0;
+    }
+
+    private void readString(byte next) {
+        if (next == '"' && !escaped) {
+            inString = false;
+            keep(next);
+        } else if (++stringBytes <= STRING_BYTES_MAX) {
+            keep(next);
+        } else if (stringBytes == STRING_BYTES_MAX + 1 && depth <= 1) {
+            kept.position(kept.position() - STRING_BYTES_MAX); // A prefix could end inside an escape sequence.
+        }
+        escaped = next == '\\' && !escaped;
+    }
+
+    private void keep(byte next) {
+        if (depth > 1) {
+            return;
+        }
+        if (!kept.hasRemaining()) {
+            throw new IllegalArgumentException("the header of a frame has too many top-level fields");
+        }
+        kept.put(next);
+    }
+
+    /**
+     * Returns the frame without its remark, fields and body.
+     *
+     * @throws IllegalArgumentException if the bytes were not a header
+     */
+    RemotingFrame frame() {
+        if (RemotingFrame.isBinary(second)) {
+            kept.putInt(0).putInt(0); // The lengths of the remark and of the fields.
+        }
+        return RemotingFrame.decode(second, kept.flip());
+    }
+}

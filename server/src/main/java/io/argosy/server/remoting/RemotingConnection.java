@@ -1,0 +1,636 @@
+package io.argosy.server.remoting;
+
+import com.google.protobuf.ByteString;
+import io.argosy.server.listener.ByteBudget;
+import io.argosy.server.listener.ClientConnection;
+import io.argosy.server.listener.ClientListenerFactory;
+import io.argosy.server.listener.NonGrpcProtocol;
+import io.argosy.wire.name.RemotingAttributeRules;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
+import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
+import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
+import io.grpc.netty.shaded.io.netty.channel.ChannelOutboundHandler;
+import io.grpc.netty.shaded.io.netty.channel.ChannelPromise;
+import io.grpc.netty.shaded.io.netty.handler.codec.ByteToMessageDecoder;
+import io.grpc.netty.shaded.io.netty.util.ReferenceCountUtil;
+import java.net.SocketAddress;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The Netty handler of one remoting connection: it decodes request frames and writes response frames.
+ *
+ * <p>The port's gRPC server still treats the connection as a silent gRPC connection. After two minutes it writes its
+ * own closing frames, which this handler drops. When the port stops, it closes the connection, which this handler
+ * delays until the pending responses are written.
+ */
+public final class RemotingConnection extends ByteToMessageDecoder
+        implements ChannelOutboundHandler, NonGrpcProtocol.Handler {
+
+    private static final Logger log = LoggerFactory.getLogger(RemotingConnection.class);
+
+    /** The idle time after which the connection is closed. Clients send a heartbeat every 30 s. */
+    private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(120);
+
+    /** How long pending responses may take when the port closes. */
+    private static final long DRAIN_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+    /** The time after which a client that does not read is disconnected. */
+    private static final long UNREAD_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+    /** How long a large request may wait for memory. Clients wait for 3 s. */
+    private static final long MEMORY_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+    /** How long the client may take to respond to a request of this server. */
+    private static final long ANSWER_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+    private static final int HEADER_BYTES_MAX = 64 << 10;
+
+    /** The maximum memory of the connection's unanswered requests; enough for the pulls of about 5,000 queues. */
+    private static final long HELD_BYTES_MAX = 4 << 20;
+
+    private static final String ONLY_BROKERS =
+            "a name server does not accept messages or large requests: send them to a broker";
+
+    private final RemotingDispatcher clients;
+    private final ClientConnection connection;
+    private final Optional<String> refusal;
+    private final ClientState state;
+
+    /** Calls in flight, which are cancelled when the connection closes. */
+    final Set<InProcessServerCall> calls = ConcurrentHashMap.newKeySet();
+    /** Requests of this server that the client has not answered. */
+    private final Map<Integer, Consumer<RemotingFrame>> awaitingResponse = new ConcurrentHashMap<>();
+
+    /** The actions that respond to long-polling requests when the port closes. */
+    private final Set<Runnable> closeActions = ConcurrentHashMap.newKeySet();
+
+    private final AtomicInteger opaques = new AtomicInteger();
+    private final AtomicInteger unanswered = new AtomicInteger();
+    private final AtomicLong heldBytes = new AtomicLong();
+    private final AtomicInteger frames = new AtomicInteger();
+    private volatile @Nullable ChannelHandlerContext context;
+    private volatile Optional<FrameWriter> writer = Optional.empty();
+
+    // These fields are used on the connection's thread.
+    private long lastFrameNanos;
+    private long grantedBytes;
+    /** The share of the request memory that is charged for the arriving frame. */
+    private Optional<ByteBudget> frameMemory = Optional.empty();
+    /** The user of the last frame with a valid key; empty before the first one. */
+    private volatile String verifiedUser = "";
+
+    private boolean awaitsMemory;
+    private int writabilityChanges;
+    private Optional<ByteBudget.PendingReservation> memory = Optional.empty();
+    private int refusedCode;
+    private String refusedWhy = "";
+    private long skippedBytes;
+    /** Present while a header that is too large is being skipped. */
+    private Optional<OversizedHeaderReader> oversized = Optional.empty();
+
+    /** Present once the port has begun to close the connection. Other threads read it too. */
+    private volatile Optional<ChannelPromise> closing = Optional.empty();
+
+    RemotingConnection(RemotingDispatcher clients, ClientConnection connection, Optional<String> refusal) {
+        this.clients = clients;
+        this.connection = connection;
+        this.refusal = refusal;
+        this.state = clients.newClientState(this);
+    }
+
+    private ChannelHandlerContext context() {
+        return Objects.requireNonNull(context, "the connection has not begun");
+    }
+
+    public ClientConnection client() {
+        return connection;
+    }
+
+    /** Returns the address at which the client has reached this server. */
+    public SocketAddress localAddress() {
+        return context().channel().localAddress();
+    }
+
+    public ClientState state() {
+        return state;
+    }
+
+    /** Returns the client ID of a connection whose client has not sent its name. */
+    public String anonymousClientId() {
+        return "classic-" + connection.address();
+    }
+
+    RemotingDispatcher clients() {
+        return clients;
+    }
+
+    // ---- frames in ----
+
+    @Override
+    public void handlerAdded(ChannelHandlerContext added) {
+        context = added;
+        writer = Optional.of(new FrameWriter(added));
+        // If this process dies, clients get a TCP reset. After a normal close, clients up to 4.9.8 keep waiting for 30
+        // s.
+        setLinger(0);
+        lastFrameNanos = System.nanoTime();
+        checkIdle(IDLE_NANOS);
+    }
+
+    private void checkIdle(long nanos) {
+        later(nanos, () -> {
+            long left = lastFrameNanos + IDLE_NANOS - System.nanoTime();
+            if (left > 0) {
+                checkIdle(left);
+            } else {
+                end();
+            }
+        });
+    }
+
+    private void setLinger(int seconds) {
+        context().channel().config().setOption(ChannelOption.SO_LINGER, seconds);
+    }
+
+    public void later(long nanos, Runnable action) {
+        var unused = context().executor().schedule(action, nanos, TimeUnit.NANOSECONDS);
+    }
+
+    @Override
+    protected void decode(ChannelHandlerContext channel, ByteBuf in, List<Object> out) {
+        if (oversized.isPresent()) {
+            skipHeader(oversized.get(), in);
+            return;
+        }
+        if (skippedBytes > 0) {
+            int now = (int) Math.min(skippedBytes, in.readableBytes());
+            in.skipBytes(now);
+            skippedBytes -= now;
+            return;
+        }
+        if (in.readableBytes() < RemotingFrame.PREFIX_BYTES || awaitsMemory) {
+            return;
+        }
+        int begin = in.readerIndex();
+        long frameBytes = Integer.BYTES + (long) in.getInt(begin);
+        int second = in.getInt(begin + Integer.BYTES);
+        int headBytes = RemotingFrame.PREFIX_BYTES + RemotingFrame.headerBytes(second);
+        if (headBytes > frameBytes) {
+            log.debug("closing a connection that sends invalid frames address={}", connection.address());
+            end();
+            in.skipBytes(in.readableBytes());
+            return;
+        }
+        if (headBytes > HEADER_BYTES_MAX) {
+            reject(
+                    RemotingResponseCode.ILLEGAL,
+                    "the request header has " + headBytes + " bytes, at most " + HEADER_BYTES_MAX
+                            + " are allowed; the properties, tag and keys of a message can have "
+                            + RemotingAttributeRules.BYTES_MAX + " bytes");
+            oversized = Optional.of(new OversizedHeaderReader(second));
+            skippedBytes = frameBytes - headBytes;
+            in.skipBytes(RemotingFrame.PREFIX_BYTES);
+            return;
+        }
+        if (refusedCode == 0 && !admit(frameBytes)) {
+            return;
+        }
+        if (in.readableBytes() < (refusedCode == 0 ? frameBytes : headBytes)) {
+            return;
+        }
+        RemotingFrame frame;
+        try {
+            frame = RemotingFrame.decode(
+                    second, in.nioBuffer(begin + RemotingFrame.PREFIX_BYTES, headBytes - RemotingFrame.PREFIX_BYTES));
+        } catch (IllegalArgumentException e) {
+            endUnreadable(in, e);
+            return;
+        }
+        lastFrameNanos = System.nanoTime();
+        frames.incrementAndGet();
+        if (refusedCode != 0) {
+            in.skipBytes(headBytes);
+            skippedBytes = frameBytes - headBytes;
+            answerRefused(frame);
+            return;
+        }
+        in.skipBytes(headBytes);
+        int bodyBytes = (int) frameBytes - headBytes;
+        ByteString body = ByteString.copyFrom(in.nioBuffer(in.readerIndex(), bodyBytes));
+        in.skipBytes(bodyBytes);
+        releaseMemory(); // The calls for this frame are charged separately.
+        received(frame.withBody(body));
+    }
+
+    /**
+     * The superclass requests another read whenever it has passed no message on, which this handler never does. That
+     * would defeat {@link #readIfPossible}.
+     */
+    @Override
+    public void channelReadComplete(ChannelHandlerContext channel) {
+        discardSomeReadBytes();
+    }
+
+    private void skipHeader(OversizedHeaderReader header, ByteBuf in) {
+        RemotingFrame frame;
+        try {
+            if (!header.read(in)) {
+                return;
+            }
+            frame = header.frame();
+        } catch (IllegalArgumentException e) {
+            endUnreadable(in, e);
+            return;
+        }
+        oversized = Optional.empty();
+        lastFrameNanos = System.nanoTime();
+        frames.incrementAndGet();
+        answerRefused(frame);
+    }
+
+    private void endUnreadable(ByteBuf in, IllegalArgumentException cause) {
+        log.debug("a frame cannot be read, its connection is closed address={}", connection.address(), cause);
+        end();
+        in.skipBytes(in.readableBytes());
+    }
+
+    private void answerRefused(RemotingFrame frame) {
+        int code = refusedCode;
+        refusedCode = 0;
+        if (!frame.isResponse()) {
+            begin(frame).respond(code, refusedWhy);
+        }
+    }
+
+    /** Returns whether the frame can be read or rejected now. A large frame has to wait for memory. */
+    private boolean admit(long frameBytes) {
+        if (frameBytes <= ByteBudget.SMALL_BYTES_MAX || grantedBytes > 0) {
+            return true;
+        }
+        if (frameBytes > ClientListenerFactory.REQUEST_BYTES_MAX) {
+            reject(
+                    RemotingResponseCode.ILLEGAL,
+                    "the request has " + frameBytes + " bytes; the maximum message body size is "
+                            + ClientListenerFactory.BODY_BYTES_MAX);
+            return true;
+        }
+        if (clients.isNameServer()) {
+            reject(RemotingResponseCode.UNKNOWN_CODE, ONLY_BROKERS);
+            return true;
+        }
+        ByteBudget share = isUnauthenticated()
+                ? connection.limits().unauthenticatedRequests()
+                : connection.shareOf(connection.limits().requests(), user());
+        frameMemory = Optional.of(share);
+        if (share.take(frameBytes)) {
+            granted(frameBytes);
+            return true;
+        }
+        awaitsMemory = true;
+        context().channel().config().setAutoRead(false);
+        memory = share.await(frameBytes, () -> context().executor().execute(() -> onMemoryGranted(frameBytes)));
+        if (memory.isPresent()) {
+            later(MEMORY_NANOS, () -> {
+                if (memory.filter(ByteBudget.PendingReservation::cancel).isPresent()) {
+                    noMemory();
+                }
+            });
+        } else {
+            context().executor().execute(this::noMemory);
+        }
+        return false;
+    }
+
+    /** Records the user of a frame with a valid key. On the connection's thread. */
+    void verified(String user) {
+        verifiedUser = user;
+    }
+
+    private String user() {
+        return verifiedUser.isEmpty() ? connection.user() : verifiedUser;
+    }
+
+    /**
+     * Returns whether no user is known for the arriving frame. Its signature covers the body, so only earlier frames
+     * can identify the user.
+     */
+    private boolean isUnauthenticated() {
+        return user().isEmpty() && clients.needsKeys();
+    }
+
+    /** Records the memory for a large frame. The frame must then arrive soon, because other clients need the memory. */
+    private void granted(long frameBytes) {
+        grantedBytes = frameBytes;
+        int before = frames.get();
+        later(isUnauthenticated() ? ClientListenerFactory.UNAUTHENTICATED_REQUEST_MAX.toNanos() : UNREAD_NANOS, () -> {
+            if (grantedBytes > 0 && frames.get() == before) {
+                end();
+            }
+        });
+    }
+
+    private void onMemoryGranted(long frameBytes) {
+        memory = Optional.empty();
+        granted(frameBytes);
+        if (context().isRemoved()) {
+            releaseMemory();
+        } else {
+            resumeReading();
+        }
+    }
+
+    private void noMemory() {
+        memory = Optional.empty();
+        reject(RemotingResponseCode.BUSY, "the broker's request memory is full and nothing was done, send again");
+        resumeReading();
+    }
+
+    private void reject(int code, String why) {
+        refusedCode = code;
+        refusedWhy = why;
+    }
+
+    private void resumeReading() {
+        awaitsMemory = false;
+        readIfPossible();
+        try {
+            channelRead(context(), Unpooled.EMPTY_BUFFER); // Decodes the bytes that are already buffered.
+        } catch (Exception e) {
+            context().fireExceptionCaught(e);
+        }
+    }
+
+    private void releaseMemory() {
+        frameMemory.ifPresent(share -> share.release(grantedBytes));
+        grantedBytes = 0;
+    }
+
+    private void received(RemotingFrame frame) {
+        if (frame.isResponse()) {
+            Consumer<RemotingFrame> waiting = awaitingResponse.remove(frame.opaque());
+            if (waiting != null) {
+                waiting.accept(frame);
+            }
+            return;
+        }
+        RemotingRequest request = begin(frame);
+        if (refusal.isPresent()) {
+            request.respond(RemotingResponseCode.ERROR, refusal.get());
+        } else if (clients.isNameServer() && RequestCode.isSend(frame)) {
+            request.respond(RemotingResponseCode.UNKNOWN_CODE, ONLY_BROKERS);
+        } else if (heldBytes.get() > HELD_BYTES_MAX) {
+            request.respond(
+                    RemotingResponseCode.BUSY, "too many requests of this connection are in flight, send again later");
+        } else {
+            clients.dispatch(request);
+        }
+    }
+
+    private RemotingRequest begin(RemotingFrame frame) {
+        RemotingRequest request = new RemotingRequest(this, frame);
+        if (!frame.isOneWay()) {
+            unanswered.incrementAndGet();
+            heldBytes.addAndGet(request.heldBytes);
+        }
+        return request;
+    }
+
+    // ---- frames out ----
+
+    void answer(RemotingRequest request, RemotingFrame answer) {
+        if (request.frame.isOneWay()) {
+            request.written();
+        } else {
+            write(answer, () -> finished(request));
+        }
+    }
+
+    /** Ends a request without a response, so that it times out in the client. */
+    void leaveUnanswered(RemotingRequest request) {
+        if (request.frame.isOneWay()) {
+            request.written();
+        } else {
+            later(0, () -> finished(request));
+        }
+    }
+
+    private void finished(RemotingRequest request) {
+        request.written();
+        heldBytes.addAndGet(-request.heldBytes);
+        if (unanswered.decrementAndGet() == 0) {
+            closing.ifPresent(this::finishClose);
+        }
+    }
+
+    /**
+     * Sends a request to the client.
+     *
+     * @param answered receives the response on the connection's thread, or an error if none arrives in time
+     */
+    public void sendRequest(int code, Map<String, String> fields, ByteString body, Consumer<RemotingFrame> answered) {
+        int opaque = opaques.incrementAndGet();
+        awaitingResponse.put(opaque, answered);
+        writeCounted(RemotingFrame.request(code, opaque, false, fields, body));
+        RemotingFrame silence = RemotingFrame.request(code, opaque, false, Map.of(), ByteString.EMPTY)
+                .answer(RemotingResponseCode.ERROR, "the client did not respond in time", Map.of(), ByteString.EMPTY);
+        later(ANSWER_NANOS, () -> {
+            if (awaitingResponse.remove(opaque, answered)) {
+                answered.accept(silence);
+            }
+        });
+    }
+
+    /** Sends a one-way request to the client. */
+    public void sendOneWay(int code, Map<String, String> fields, ByteString body) {
+        writeCounted(RemotingFrame.request(code, opaques.incrementAndGet(), true, fields, body));
+    }
+
+    private void write(RemotingFrame frame, Runnable written) {
+        writer.orElseThrow().write(frame, written);
+    }
+
+    /**
+     * Flushes before the connection closes. From another thread, the close is queued behind the scheduled flush anyway.
+     */
+    private void flushPending() {
+        if (context().executor().inEventLoop()) {
+            writer.orElseThrow().flush();
+        }
+    }
+
+    @Override
+    public void channelWritabilityChanged(ChannelHandlerContext channel) {
+        int change = ++writabilityChanges;
+        readIfPossible();
+        if (!channel.channel().isWritable()) {
+            later(UNREAD_NANOS, () -> {
+                if (writabilityChanges == change) {
+                    end();
+                }
+            });
+        }
+    }
+
+    /** Stops reading while the client does not read its responses, or a frame waits for memory. */
+    private void readIfPossible() {
+        var channel = context().channel();
+        channel.config().setAutoRead(!awaitsMemory && channel.isWritable());
+    }
+
+    /** Returns whether the server can send the client a request now, without buffering it in memory. */
+    public boolean isWritable() {
+        return context().channel().isWritable() && !answerMemory().isFull();
+    }
+
+    /** Returns the share of the response memory that this connection's user has. Any thread. */
+    public ByteBudget answerMemory() {
+        return connection.limits().responses().of(user());
+    }
+
+    /** Writes a request of this server, and charges it to the response memory until the client has read it. */
+    private void writeCounted(RemotingFrame frame) {
+        ByteBudget answers = answerMemory();
+        int bytes = frame.body().size();
+        answers.forceTake(bytes);
+        write(frame, () -> answers.release(bytes));
+    }
+
+    // ---- calls ----
+
+    /** Creates an in-process call, which the caller must start. */
+    public InProcessServerCall newCall(MethodDescriptor<?, ?> method, InProcessServerCall.ResponseListener answers) {
+        return new InProcessServerCall(
+                clients.method(method),
+                connection.attributes(context().channel().remoteAddress()),
+                context().executor(),
+                answers);
+    }
+
+    /** Returns whether the port is stopping. The connection then closes when all requests are answered. */
+    public boolean isClosing() {
+        return closing.isPresent();
+    }
+
+    /**
+     * Runs the action when the port begins to close the connection, or immediately if it already has.
+     *
+     * @return a handle that unregisters the action
+     */
+    public Runnable onClosing(Runnable action) {
+        closeActions.add(action);
+        if (isClosing()) {
+            action.run();
+        }
+        return () -> closeActions.remove(action);
+    }
+
+    // ---- closing ----
+
+    /** Closes the connection immediately. The client reconnects, or uses another server. */
+    void end() {
+        flushPending();
+        var unused = context().close();
+    }
+
+    @Override
+    public void channelInactive(ChannelHandlerContext channel) throws Exception {
+        super.channelInactive(channel);
+        memory.ifPresent(ByteBudget.PendingReservation::cancel);
+        releaseMemory();
+        state.close();
+        Set.copyOf(calls).forEach(call -> call.cancel(Status.CANCELLED.withDescription("the client is gone")));
+        calls.clear();
+    }
+
+    @Override
+    public void exceptionCaught(ChannelHandlerContext channel, Throwable cause) {
+        log.debug("a connection broke address={}", connection.address(), cause);
+        end();
+    }
+
+    /** Closes the connection gracefully, because the port is stopping or needs room for another connection. */
+    @Override
+    public void close(ChannelHandlerContext channel, ChannelPromise promise) {
+        closing = Optional.of(promise);
+        Set.copyOf(closeActions).forEach(Runnable::run);
+        if (unanswered.get() == 0) {
+            finishClose(promise);
+        } else {
+            later(DRAIN_NANOS, () -> finishClose(promise));
+        }
+    }
+
+    private void finishClose(ChannelPromise promise) {
+        flushPending();
+        if (!promise.isDone()) {
+            if (unanswered.get() == 0) {
+                setLinger(-1); // The last responses may still be in the socket's buffer.
+            }
+            var unused = context().close(promise);
+        }
+    }
+
+    @Override
+    public int newestCall() {
+        return frames.get();
+    }
+
+    @Override
+    public boolean hasCalls() {
+        return unanswered.get() > 0 || state.hasSessions();
+    }
+
+    /** Drops the writes of the gRPC server, which a remoting client would not understand. */
+    @Override
+    public void write(ChannelHandlerContext channel, Object message, ChannelPromise promise) {
+        ReferenceCountUtil.release(message);
+        var unused = promise.setSuccess();
+    }
+
+    // ---- operations that are passed on unchanged ----
+
+    @Override
+    public void bind(ChannelHandlerContext channel, SocketAddress address, ChannelPromise promise) {
+        var unused = channel.bind(address, promise);
+    }
+
+    @Override
+    public void connect(ChannelHandlerContext channel, SocketAddress to, SocketAddress from, ChannelPromise promise) {
+        var unused = channel.connect(to, from, promise);
+    }
+
+    @Override
+    public void disconnect(ChannelHandlerContext channel, ChannelPromise promise) {
+        close(channel, promise);
+    }
+
+    @Override
+    public void deregister(ChannelHandlerContext channel, ChannelPromise promise) {
+        var unused = channel.deregister(promise);
+    }
+
+    @Override
+    public void read(ChannelHandlerContext channel) {
+        channel.read();
+    }
+
+    @Override
+    public void flush(ChannelHandlerContext channel) {
+        channel.flush();
+    }
+}

@@ -1,0 +1,187 @@
+package io.argosy.server.remoting;
+
+import com.google.protobuf.ByteString;
+import io.argosy.server.listener.ClientConnection;
+import io.argosy.server.listener.NonGrpcProtocol;
+import io.argosy.wire.grpc.RawBytesMarshaller;
+import io.argosy.wire.name.Namespaces;
+import io.argosy.wire.protocol.ClientHeaders;
+import io.argosy.wire.route.RouteSource;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerInterceptors;
+import io.grpc.ServerMethodDefinition;
+import io.grpc.ServerServiceDefinition;
+import java.time.InstantSource;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * The remoting protocol on the client port: authenticates each request and dispatches it to the handler of its
+ * {@link RequestCode}. A handler runs on the connection's thread, must not block, and may throw {@link RemotingResponseCode.Refused}.
+ */
+public final class RemotingDispatcher implements NonGrpcProtocol {
+
+    /** How long a route request is held while the server does not accept clients yet. Clients wait for 3 s. */
+    private static final long OPENING_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+    /**
+     * The dependencies that name servers and brokers have in common.
+     *
+     * @param services the gRPC services of the client port, with requests and responses as bytes
+     */
+    public record Dependencies(
+            List<ServerServiceDefinition> services,
+            RouteSource routes,
+            Supplier<Namespaces> namespaces,
+            RemotingAccessControl keys,
+            InstantSource clock) {}
+
+    /**
+     * The additions of a broker.
+     *
+     * @param group the name of its broker group
+     * @param operators the admin service, which checks the permissions of its callers
+     * @param closed the reason why clients are not accepted yet, looked up for each request; empty if they are accepted
+     */
+    public record BrokerExtension(
+            String group,
+            Map<RequestCode, Consumer<RemotingRequest>> handlers,
+            Function<RemotingConnection, ClientState> clientStates,
+            Supplier<ServerServiceDefinition> operators,
+            Supplier<Optional<String>> closed) {}
+
+    private final Dependencies parts;
+    private final Optional<BrokerExtension> broker;
+    private final RequestAuthenticator authenticator;
+    private final Map<RequestCode, Consumer<RemotingRequest>> handlers = new EnumMap<>(RequestCode.class);
+
+    /** @param broker empty for a name server */
+    public RemotingDispatcher(Dependencies parts, Optional<BrokerExtension> broker) {
+        this.parts = parts;
+        this.broker = broker;
+        authenticator = new RequestAuthenticator(parts.keys, parts.clock);
+        RemotingRouteHandler routes = new RemotingRouteHandler(parts.routes, parts.keys);
+        handlers.put(RequestCode.GET_ROUTE, routes::route);
+        handlers.put(RequestCode.GET_CLUSTER_INFO, routes::brokers);
+        handlers.put(RequestCode.LIST_SYSTEM_TOPICS, RemotingRouteHandler::systemTopics);
+        // Name servers learn of a deleted topic from the brokers.
+        handlers.put(RequestCode.DELETE_TOPIC_ROUTE, request -> request.done());
+        handlers.put(RequestCode.CHANGE_KEY_VALUE_CONFIG, RemotingRouteHandler::changeKeyValueConfig);
+        handlers.put(
+                RequestCode.END_TRANSACTION,
+                new EndTransactionHandler(broker.map(BrokerExtension::group).orElse(""))::end);
+        broker.ifPresent(own -> handlers.putAll(own.handlers));
+    }
+
+    @Override
+    public Handler handler(ClientConnection connection, Optional<String> refusal) {
+        return new RemotingConnection(this, connection, refusal);
+    }
+
+    ClientState newClientState(RemotingConnection connection) {
+        return broker.map(own -> own.clientStates.apply(connection)).orElse(group -> connection.anonymousClientId());
+    }
+
+    boolean isNameServer() {
+        return broker.isEmpty();
+    }
+
+    Namespaces namespaces() {
+        return parts.namespaces.get();
+    }
+
+    private Optional<String> closed() {
+        return broker.flatMap(own -> own.closed.get());
+    }
+
+    void dispatch(RemotingRequest request) {
+        if (closed().isPresent()
+                && RequestCode.GET_ROUTE.matches(request.frame)
+                && request.frame.body().isEmpty()) {
+            // A client begins with a route request, and a new cluster is ready in a moment.
+            request.connection.later(OPENING_NANOS, () -> dispatchIfOpen(request));
+        } else {
+            dispatchIfOpen(request);
+        }
+    }
+
+    private void dispatchIfOpen(RemotingRequest request) {
+        Optional<String> closed = closed();
+        if (closed.isPresent()) {
+            request.respond(RemotingResponseCode.ERROR, "remoting clients are not accepted yet: " + closed.get());
+            return;
+        }
+        Optional<RequestCode> code = RequestCode.of(request.frame);
+        if (code.isEmpty()) {
+            request.respond(
+                    RemotingResponseCode.UNKNOWN_CODE,
+                    "Argosy does not support request " + request.frame.code()
+                            + " of remoting clients; see docs/reference/compatibility.md");
+            return;
+        }
+        if (authenticator.authenticate(request, code.get().isAdmin())) {
+            request.run(() -> handlers.getOrDefault(code.get(), RemotingDispatcher::rejectAtNameServer)
+                    .accept(request));
+        }
+    }
+
+    private static void rejectAtNameServer(RemotingRequest request) {
+        request.respond(
+                RemotingResponseCode.UNKNOWN_CODE,
+                RequestCode.HEARTBEAT.matches(request.frame)
+                        ? "a name server does not accept heartbeats: send them to brokers"
+                        : "a name server cannot serve this request: give the tool the addresses of replicas, such as"
+                                + " host:10911, instead");
+    }
+
+    /** Returns whether access control is on or only logs. */
+    boolean needsKeys() {
+        return parts.keys.checksRoutes();
+    }
+
+    @SuppressWarnings("unchecked") // All services of the port have bytes as requests and responses.
+    ServerMethodDefinition<ByteString, ByteString> method(MethodDescriptor<?, ?> method) {
+        for (ServerServiceDefinition service : parts.services) {
+            ServerMethodDefinition<?, ?> found = service.getMethod(method.getFullMethodName());
+            if (found != null) {
+                return (ServerMethodDefinition<ByteString, ByteString>) found;
+            }
+        }
+        return (ServerMethodDefinition<ByteString, ByteString>)
+                Objects.requireNonNull(ServerInterceptors.useMarshalledMessages(
+                                broker.orElseThrow().operators.get(), RawBytesMarshaller.INSTANCE)
+                        .getMethod(method.getFullMethodName()));
+    }
+
+    /** Returns the gRPC headers that identify the client of a request. */
+    Metadata headers(RemotingRequest request, String clientId) {
+        Metadata headers = new Metadata();
+        headers.put(ClientHeaders.CLIENT_ID, clientId);
+        headers.put(ClientHeaders.LANGUAGE, ClientLanguages.name(request.frame.language()));
+        headers.put(ClientHeaders.CLIENT_VERSION, ClientLanguages.version(request.frame.version()));
+        headers.put(ClientHeaders.BEGAN_MILLIS, parts.clock.millis());
+        headers.put(
+                ClientHeaders.REMOTE,
+                Boolean.toString(request.connection.client().isRemoteHost()));
+        String namespace = request.namespace();
+        if (!namespace.isEmpty()) {
+            headers.put(ClientHeaders.NAMESPACE, namespace);
+        }
+        if (!request.user.isEmpty()) {
+            headers.put(ClientHeaders.CERTIFIED_USER, request.user);
+            headers.put(ClientHeaders.CERTIFIED_MILLIS, request.userSinceMillis);
+        } else if (RequestCode.GET_ROUTE.matches(request.frame)
+                || (isNameServer() && EndTransactionHandler.isRelayedWithSignature(request.frame))) {
+            RequestAuthenticator.forwardSignature(request, headers);
+        }
+        return headers;
+    }
+}

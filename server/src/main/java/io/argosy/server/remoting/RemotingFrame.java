@@ -1,0 +1,253 @@
+package io.argosy.server.remoting;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.protobuf.ByteString;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * A request or response of the remoting protocol.
+ *
+ * <p>The binary header has this layout: code (2), language (1), version (2), opaque (4), flag (4), remark (4 + n), all
+ * fields (4 + n), each as name (2 + n) and value (4 + n).
+ *
+ * @param binary whether the header is binary instead of JSON; a response has the format of its request
+ * @param code the request code or response code
+ * @param language the sender's language, as numbered by {@link ClientLanguages}
+ * @param version the sender's version, as an ordinal
+ * @param opaque the number that matches a response with its request
+ * @param remark the error text; empty if there is none
+ * @param fields the header fields, which depend on the code
+ */
+public record RemotingFrame(
+        boolean binary,
+        int code,
+        int language,
+        int version,
+        int opaque,
+        int flag,
+        String remark,
+        Map<String, String> fields,
+        ByteString body) {
+
+    /** The ordinal of version 5.3.3. Clients do not use newer features with a server that reports a low version. */
+    static final int OUR_VERSION = 479;
+
+    /** The size of the two numbers that begin a frame: its length and the length of its header. */
+    static final int PREFIX_BYTES = 8;
+
+    /** The numbers of a binary header, with the lengths of the remark and of all fields. */
+    private static final int BINARY_FIXED_BYTES = 21;
+
+    private static final int HELD_BYTES_MIN = 500;
+    private static final int RESPONSE = 1;
+    private static final int ONE_WAY = 2;
+    private static final int HEADER_LENGTH = 0xff_ffff;
+
+    /** The full names of the one-letter fields of a send or reply, {@code a} first. */
+    private static final List<String> SHORT_NAMES = List.of(
+            "producerGroup",
+            "topic",
+            "defaultTopic",
+            "defaultTopicQueueNums",
+            "queueId",
+            "sysFlag",
+            "bornTimestamp",
+            "flag",
+            "properties",
+            "reconsumeTimes",
+            "unitMode",
+            "maxReconsumeTimes",
+            "batch",
+            "bname");
+
+    /** Returns the fields, with the one-letter names of a send or reply replaced by the full names. */
+    Map<String, String> fieldsByFullName() {
+        if (!RequestCode.isSend(this) || RequestCode.SEND.matches(this) || RequestCode.REPLY.matches(this)) {
+            return fields;
+        }
+        Map<String, String> named = new HashMap<>();
+        fields.forEach((name, value) -> {
+            int at = name.length() == 1 ? name.charAt(0) - 'a' : -1;
+            named.put(at >= 0 && at < SHORT_NAMES.size() ? SHORT_NAMES.get(at) : name, value);
+        });
+        return named;
+    }
+
+    /** Returns the memory that the frame takes while it waits for its response, without the body. */
+    long heldBytes() {
+        long bytes = HELD_BYTES_MIN;
+        for (Map.Entry<String, String> field : fields.entrySet()) {
+            bytes += field.getKey().length() + field.getValue().length();
+        }
+        return bytes;
+    }
+
+    public static RemotingFrame request(
+            int code, int opaque, boolean oneWay, Map<String, String> fields, ByteString body) {
+        return new RemotingFrame(false, code, 0, OUR_VERSION, opaque, oneWay ? ONE_WAY : 0, "", fields, body);
+    }
+
+    public RemotingFrame answer(int result, String why, Map<String, String> results, ByteString content) {
+        return new RemotingFrame(binary, result, 0, OUR_VERSION, opaque, RESPONSE, why, results, content);
+    }
+
+    /** Returns a copy without the body, and with only the named fields. */
+    RemotingFrame withoutContent(Set<String> names) {
+        Map<String, String> kept = new HashMap<>(fields);
+        kept.keySet().retainAll(names);
+        return new RemotingFrame(binary, code, language, version, opaque, flag, "", kept, ByteString.EMPTY);
+    }
+
+    public boolean isResponse() {
+        return (flag & RESPONSE) != 0;
+    }
+
+    public boolean isOneWay() {
+        return (flag & ONE_WAY) != 0;
+    }
+
+    /** Extracts the header length from the second 32-bit word of a frame. */
+    public static int headerBytes(int second) {
+        return second & HEADER_LENGTH;
+    }
+
+    /** Returns whether the second number of the prefix announces a binary header. */
+    static boolean isBinary(int second) {
+        return second >>> 24 == 1;
+    }
+
+    /**
+     * Decodes a frame without its body.
+     *
+     * @param second the second number of the prefix
+     * @throws IllegalArgumentException if the header is malformed
+     */
+    public static RemotingFrame decode(int second, ByteBuffer header) {
+        int form = second >>> 24;
+        try {
+            if (isBinary(second)) {
+                // One copy out of the network buffer is cheaper than one for each field.
+                byte[] bytes = new byte[header.remaining()];
+                header.get(bytes);
+                return decodeBinary(ByteBuffer.wrap(bytes));
+            }
+            if (form == 0) {
+                return decodeJson(UTF_8.decode(header).toString());
+            }
+        } catch (BufferUnderflowException e) {
+            throw new IllegalArgumentException("the header of a frame ends early", e);
+        }
+        throw new IllegalArgumentException("unknown form of header " + form);
+    }
+
+    private static RemotingFrame decodeJson(String text) {
+        RemotingJson header = RemotingJson.parse(text);
+        return new RemotingFrame(
+                false,
+                (int) header.number("code"),
+                ClientLanguages.number(header.text("language").orElse("")),
+                (int) header.number("version"),
+                (int) header.number("opaque"),
+                (int) header.number("flag"),
+                header.text("remark").orElse(""),
+                header.object("extFields").texts(),
+                ByteString.EMPTY);
+    }
+
+    private static RemotingFrame decodeBinary(ByteBuffer header) {
+        int code = header.getShort();
+        int language = header.get();
+        int version = header.getShort();
+        int opaque = header.getInt();
+        int flag = header.getInt();
+        String remark = text(header, header.getInt());
+        int end = header.getInt() + header.position();
+        Map<String, String> fields = new LinkedHashMap<>();
+        while (header.position() < end) {
+            String name = text(header, header.getShort());
+            fields.put(name, text(header, header.getInt()));
+        }
+        return new RemotingFrame(true, code, language, version, opaque, flag, remark, fields, ByteString.EMPTY);
+    }
+
+    /** @param in a buffer that wraps a whole array */
+    @SuppressWarnings("ByteBufferBackingArray")
+    private static String text(ByteBuffer in, int length) {
+        if (length < 0 || length > in.remaining()) {
+            throw new BufferUnderflowException();
+        }
+        String text = new String(in.array(), in.position(), length, UTF_8);
+        in.position(in.position() + length);
+        return text;
+    }
+
+    public RemotingFrame withBody(ByteString content) {
+        return new RemotingFrame(binary, code, language, version, opaque, flag, remark, fields, content);
+    }
+
+    /** Encodes the prefix and the header. The body follows them on the wire. */
+    public byte[] encodeHead() {
+        byte[] header = binary ? encodeBinary() : encodeJson().getBytes(UTF_8);
+        return ByteBuffer.allocate(PREFIX_BYTES + header.length)
+                .putInt(Integer.BYTES + header.length + body.size())
+                .putInt((binary ? 1 << 24 : 0) | header.length)
+                .put(header)
+                .array();
+    }
+
+    private String encodeJson() {
+        StringBuilder out = new StringBuilder(160);
+        out.append("{\"code\":").append(code).append(",\"extFields\":{");
+        String comma = "";
+        for (Map.Entry<String, String> field : fields.entrySet()) {
+            out.append(comma);
+            RemotingJson.quote(out, field.getKey()).append(':');
+            RemotingJson.quote(out, field.getValue());
+            comma = ",";
+        }
+        out.append("},\"flag\":").append(flag);
+        out.append(",\"language\":\"JAVA\",\"opaque\":").append(opaque);
+        if (!remark.isEmpty()) {
+            RemotingJson.quote(out.append(",\"remark\":"), remark);
+        }
+        return out.append(",\"serializeTypeCurrentRPC\":\"JSON\",\"version\":")
+                .append(version)
+                .append('}')
+                .toString();
+    }
+
+    private byte[] encodeBinary() {
+        byte[][] texts = new byte[2 * fields.size()][];
+        int count = 0;
+        int fieldsBytes = 0;
+        for (Map.Entry<String, String> field : fields.entrySet()) {
+            byte[] name = field.getKey().getBytes(UTF_8);
+            byte[] value = field.getValue().getBytes(UTF_8);
+            texts[count++] = name;
+            texts[count++] = value;
+            fieldsBytes += Short.BYTES + name.length + Integer.BYTES + value.length;
+        }
+        byte[] text = remark.getBytes(UTF_8);
+        ByteBuffer out = ByteBuffer.allocate(BINARY_FIXED_BYTES + text.length + fieldsBytes)
+                .putShort((short) code)
+                .put((byte) language)
+                .putShort((short) version)
+                .putInt(opaque)
+                .putInt(flag)
+                .putInt(text.length)
+                .put(text)
+                .putInt(fieldsBytes);
+        for (int i = 0; i < count; i += 2) {
+            out.putShort((short) texts[i].length).put(texts[i]);
+            out.putInt(texts[i + 1].length).put(texts[i + 1]);
+        }
+        return out.array();
+    }
+}

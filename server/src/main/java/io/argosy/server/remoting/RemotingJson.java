@@ -1,0 +1,261 @@
+package io.argosy.server.remoting;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/**
+ * A JSON object that a remoting client sent. A member that is missing or has another type reads as empty, because
+ * clients of different languages and versions omit different members.
+ *
+ * @param members strings, {@link Number}s, {@link Boolean}s, lists and objects
+ */
+public record RemotingJson(Map<String, Object> members) {
+
+    private static final int DEPTH_MAX = 16;
+
+    public static final RemotingJson EMPTY = new RemotingJson(Map.of());
+
+    /** @throws IllegalArgumentException if the text is not a JSON object */
+    public static RemotingJson parse(String text) {
+        Reader reader = new Reader(text);
+        Object value = reader.value(0);
+        reader.end();
+        if (value instanceof RemotingJson object) {
+            return object;
+        }
+        throw new IllegalArgumentException("not a JSON object");
+    }
+
+    public Optional<String> text(String name) {
+        Object value = members.get(name);
+        return value == null || value instanceof RemotingJson || value instanceof List
+                ? Optional.empty()
+                : Optional.of(value.toString());
+    }
+
+    public long number(String name) {
+        return members.get(name) instanceof Number number ? number.longValue() : 0;
+    }
+
+    public boolean flag(String name) {
+        return Boolean.TRUE.equals(members.get(name));
+    }
+
+    public RemotingJson object(String name) {
+        return members.get(name) instanceof RemotingJson object ? object : EMPTY;
+    }
+
+    public List<RemotingJson> objects(String name) {
+        List<RemotingJson> objects = new ArrayList<>();
+        if (members.get(name) instanceof List<?> values) {
+            for (Object value : values) {
+                if (value instanceof RemotingJson object) {
+                    objects.add(object);
+                }
+            }
+        }
+        return objects;
+    }
+
+    /** Returns all string, number and boolean members as strings. */
+    public Map<String, String> texts() {
+        Map<String, String> texts = new LinkedHashMap<>();
+        members.keySet().forEach(name -> text(name).ifPresent(text -> texts.put(name, text)));
+        return texts;
+    }
+
+    /** Appends a string as a quoted JSON string. */
+    static StringBuilder quote(StringBuilder out, String text) {
+        out.append('"');
+        for (int i = 0; i < text.length(); i++) {
+            char c = text.charAt(i);
+            switch (c) {
+                case '"', '\\' -> out.append('\\').append(c);
+                case '\n' -> out.append("\\n");
+                case '\r' -> out.append("\\r");
+                case '\t' -> out.append("\\t");
+                default -> {
+                    if (c < ' ' || c == '\u2028' || c == '\u2029') {
+                        out.append(String.format(Locale.ROOT, "\\u%04x", (int) c));
+                    } else {
+                        out.append(c);
+                    }
+                }
+            }
+        }
+        return out.append('"');
+    }
+
+    public static String quoted(String text) {
+        return quote(new StringBuilder(text.length() + 2), text).toString();
+    }
+
+    /** Returns a JSON array of the strings. */
+    public static String array(Collection<String> texts) {
+        return '[' + join(texts, RemotingJson::quoted) + ']';
+    }
+
+    /** Encodes the elements of an array or the members of an object, and separates them with commas. */
+    public static <T> String join(Collection<T> items, Function<T, String> encoder) {
+        return items.stream().map(encoder).collect(Collectors.joining(","));
+    }
+
+    private static final class Reader {
+
+        /** Stands for JSON's null. All accessors treat it as a missing member. */
+        private static final Object NOTHING = List.of();
+
+        private final String text;
+        private int at;
+
+        Reader(String text) {
+            this.text = text;
+        }
+
+        Object value(int depth) {
+            if (depth > DEPTH_MAX) {
+                throw syntaxError("is nested too deeply");
+            }
+            return switch (peek()) {
+                case '{' -> object(depth);
+                case '[' -> array(depth);
+                case '"' -> string();
+                case 't' -> word("true", true);
+                case 'f' -> word("false", false);
+                case 'n' -> word("null", NOTHING);
+                default -> number();
+            };
+        }
+
+        void end() {
+            space();
+            if (at < text.length()) {
+                throw syntaxError("goes on after its end");
+            }
+        }
+
+        private RemotingJson object(int depth) {
+            Map<String, Object> members = new LinkedHashMap<>();
+            at++;
+            while (peek() != '}') {
+                if (!members.isEmpty()) {
+                    take(',');
+                }
+                // Keys of some maps are bare numbers, or objects that name a queue.
+                String name = (peek() == '"' ? string() : peek() == '{' ? value(depth + 1) : number()).toString();
+                take(':');
+                members.put(name, value(depth + 1));
+            }
+            at++;
+            return new RemotingJson(members);
+        }
+
+        private List<Object> array(int depth) {
+            List<Object> values = new ArrayList<>();
+            at++;
+            while (peek() != ']') {
+                if (!values.isEmpty()) {
+                    take(',');
+                }
+                values.add(value(depth + 1));
+            }
+            at++;
+            return values;
+        }
+
+        private String string() {
+            take('"');
+            int end = at;
+            while (end < text.length() && text.charAt(end) != '"' && text.charAt(end) != '\\') {
+                end++;
+            }
+            StringBuilder out = new StringBuilder(text.substring(at, end));
+            at = end;
+            while (next() != '"') {
+                char c = text.charAt(at - 1);
+                out.append(c == '\\' ? escaped() : c);
+            }
+            return out.toString();
+        }
+
+        private char escaped() {
+            char c = next();
+            return switch (c) {
+                case 'n' -> '\n';
+                case 'r' -> '\r';
+                case 't' -> '\t';
+                case 'b' -> '\b';
+                case 'f' -> '\f';
+                case 'u' -> {
+                    if (at + 4 > text.length()) {
+                        throw syntaxError("ends early");
+                    }
+                    at += 4;
+                    yield (char) Integer.parseInt(text.substring(at - 4, at), 16);
+                }
+                default -> c;
+            };
+        }
+
+        private Number number() {
+            int begin = at;
+            while (at < text.length() && "+-.eE0123456789".indexOf(text.charAt(at)) >= 0) {
+                at++;
+            }
+            String digits = text.substring(begin, at);
+            if (digits.isEmpty()) {
+                throw syntaxError("has an unexpected character");
+            }
+            return digits.matches("-?\\d{1,18}")
+                    ? (Number) Long.parseLong(digits)
+                    : (Number) Double.parseDouble(digits);
+        }
+
+        private Object word(String word, Object value) {
+            if (!text.startsWith(word, at)) {
+                throw syntaxError("has an unexpected word");
+            }
+            at += word.length();
+            return value;
+        }
+
+        private void space() {
+            while (at < text.length() && text.charAt(at) <= ' ') {
+                at++;
+            }
+        }
+
+        private char peek() {
+            space();
+            if (at >= text.length()) {
+                throw syntaxError("ends early");
+            }
+            return text.charAt(at);
+        }
+
+        private char next() {
+            if (at >= text.length()) {
+                throw syntaxError("ends early");
+            }
+            return text.charAt(at++);
+        }
+
+        private void take(char wanted) {
+            if (peek() != wanted) {
+                throw syntaxError("lacks a '" + wanted + "'");
+            }
+            at++;
+        }
+
+        private IllegalArgumentException syntaxError(String what) {
+            return new IllegalArgumentException("JSON " + what + " at character " + at);
+        }
+    }
+}

@@ -1,0 +1,80 @@
+package io.argosy.server.remoting;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.util.LinkedHashMap;
+import java.util.Map;
+
+/**
+ * The names of the special properties of remoting messages, and their encoding: name, 0x01, value, 0x02 for each
+ * property.
+ */
+public final class RemotingProperties {
+
+    public static final String TAGS = "TAGS";
+    public static final String KEYS = "KEYS";
+    public static final String ID = "UNIQ_KEY";
+    public static final String CLUSTER = "CLUSTER";
+    public static final String TRACE = "TRACE_ON";
+    public static final String REGION = "MSG_REGION";
+    public static final String WAIT = "WAIT";
+    public static final String ORDER_KEY = "__SHARDINGKEY";
+    public static final String RETRY_TOPIC = "RETRY_TOPIC";
+    public static final String ORIGIN_ID = "ORIGIN_MESSAGE_ID";
+    public static final String PRODUCER_GROUP = "PGROUP";
+    public static final String HALF = "TRAN_MSG";
+
+    /** Clients add this property to a half message after it was stored. */
+    public static final String SENT_BEFORE = "__transactionId__";
+
+    public static final String REPLY_TO = "REPLY_TO_CLIENT";
+
+    public static final String DELAY = "DELAY";
+    public static final String DELAY_SECONDS = "TIMER_DELAY_SEC";
+    public static final String DELAY_MILLIS = "TIMER_DELAY_MS";
+    public static final String DELIVER_MILLIS = "TIMER_DELIVER_MS";
+
+    /** On RocketMQ, a timer message with this property cancels the timer message that it names. */
+    public static final String CANCELS = "TIMER_DEL_UNIQKEY";
+
+    private static final char BETWEEN = 1;
+    private static final char END = 2;
+
+    private RemotingProperties() {}
+
+    public static Map<String, String> parse(String text) {
+        Map<String, String> properties = new LinkedHashMap<>();
+        int at = 0;
+        while (at < text.length()) {
+            int end = text.indexOf(END, at);
+            end = end < 0 ? text.length() : end;
+            int between = at;
+            while (between < end && text.charAt(between) != BETWEEN) {
+                between++;
+            }
+            if (between < end) {
+                properties.put(text.substring(at, between), text.substring(between + 1, end));
+            }
+            at = end + 1;
+        }
+        return properties;
+    }
+
+    /** Returns the size of {@link #text} in UTF-8. */
+    public static long encodedBytes(Map<String, String> properties) {
+        long bytes = 0;
+        for (Map.Entry<String, String> property : properties.entrySet()) {
+            bytes += property.getKey().getBytes(UTF_8).length
+                    + property.getValue().getBytes(UTF_8).length
+                    + 2;
+        }
+        return bytes;
+    }
+
+    public static String text(Map<String, String> properties) {
+        StringBuilder out = new StringBuilder(128);
+        properties.forEach(
+                (name, value) -> out.append(name).append(BETWEEN).append(value).append(END));
+        return out.toString();
+    }
+}

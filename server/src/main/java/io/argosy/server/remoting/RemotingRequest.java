@@ -1,0 +1,369 @@
+package io.argosy.server.remoting;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.MessageLite;
+import io.argosy.proto.v2.Resource;
+import io.argosy.proto.v2.Status;
+import io.argosy.server.listener.ByteBudget;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** A request of a remoting client, from its frame to its response. Any thread may respond to it, once. */
+public final class RemotingRequest {
+
+    private static final Logger log = LoggerFactory.getLogger(RemotingRequest.class);
+
+    /** The maximum size of a JSON body. A heartbeat has about 300 bytes for each topic of each group. */
+    public static final int TEXT_BYTES_MAX = 512 << 10;
+
+    /**
+     * The C++ client reads both an error and a missing response as "no offset". After this value it retries in its next
+     * rebalance.
+     */
+    private static final Map<String, String> CPP_OFFSET_QUERY_FAILED = Map.of("offset", "-2");
+
+    private static final String HAS_NAMESPACE = "nsd";
+    private static final String NAMESPACE = "ns";
+    private static final Set<String> ABOUT_CLIENTS = Set.of(HAS_NAMESPACE, NAMESPACE);
+
+    public final RemotingConnection connection;
+    public final RemotingFrame frame;
+
+    /** The fields of the frame, under their full names. */
+    public final Map<String, String> fields;
+
+    /** The memory that is charged to the connection until this request has a response. */
+    final long heldBytes;
+
+    /** The user of the request's access key or of the connection's certificate; empty if there is none. */
+    public volatile String user = "";
+
+    /** The time at which the user's key was checked, or its certificate was issued. */
+    volatile long userSinceMillis;
+
+    private final List<Runnable> whenWritten = new ArrayList<>(1);
+    /** Guarded by the list. */
+    private boolean isWritten;
+
+    private final AtomicBoolean answered = new AtomicBoolean();
+
+    /** Handles a call that ends without a response. */
+    private volatile Consumer<String> failure = why -> respond(RemotingResponseCode.ERROR, why);
+
+    /** Handles a call that is rejected for its credentials or permissions. */
+    private volatile Consumer<String> denial = why -> respond(RemotingResponseCode.NO_PERMISSION, why);
+
+    private volatile boolean cancelled;
+    private volatile Runnable cancellation = () -> {};
+
+    RemotingRequest(RemotingConnection connection, RemotingFrame frame) {
+        this.connection = connection;
+        this.frame = frame;
+        this.heldBytes = frame.heldBytes();
+        this.fields = frame.fieldsByFullName();
+    }
+
+    // ---- fields ----
+
+    public Optional<String> find(String name) {
+        return Optional.ofNullable(fields.get(name));
+    }
+
+    public String text(String name) {
+        return find(name).orElseThrow(() -> RemotingResponseCode.illegal("the field " + name + " is missing"));
+    }
+
+    public String textOr(String name, String other) {
+        return find(name).orElse(other);
+    }
+
+    public long number(String name) {
+        return number(name, text(name));
+    }
+
+    public long numberOr(String name, long other) {
+        return find(name)
+                .filter(text -> !text.equals("null"))
+                .map(text -> number(name, text))
+                .orElse(other);
+    }
+
+    private static long number(String name, String text) {
+        try {
+            return Long.parseLong(text);
+        } catch (NumberFormatException e) {
+            throw RemotingResponseCode.illegal("the field " + name + " is not a number: " + text);
+        }
+    }
+
+    public boolean flag(String name) {
+        return find(name).filter("true"::equalsIgnoreCase).isPresent();
+    }
+
+    /** Parses the body as JSON. */
+    public RemotingJson body() {
+        if (frame.body().size() > TEXT_BYTES_MAX) {
+            throw RemotingResponseCode.illegal("the body has " + frame.body().size() + " bytes; " + TEXT_BYTES_MAX
+                    + " are allowed in this request");
+        }
+        try {
+            return RemotingJson.parse(frame.body().toStringUtf8());
+        } catch (IllegalArgumentException e) {
+            throw RemotingResponseCode.illegal("the body cannot be read: " + e.getMessage());
+        }
+    }
+
+    /** Returns the namespace that the client sends separately. 4.x clients put the namespace into the names instead. */
+    public String namespace() {
+        return flag(HAS_NAMESPACE) ? textOr(NAMESPACE, "") : "";
+    }
+
+    /** Returns the full name of a topic or group of this client. */
+    public String full(String name) {
+        return connection.clients().namespaces().full(namespace(), name);
+    }
+
+    /** Returns the client's namespace if the cluster keeps its names apart, and otherwise an empty string. */
+    public String isolatedNamespace() {
+        return connection.clients().namespaces().isolated(namespace());
+    }
+
+    /** Returns the client ID under which this request makes calls for a producer or consumer group. */
+    public String clientId(String group) {
+        return connection.state().clientId(group);
+    }
+
+    /** Returns the client's address, as {@code host:port}. */
+    public String address() {
+        return connection.client().address();
+    }
+
+    /** Returns the gRPC headers that identify the client of this request. */
+    public Metadata headers(String clientId) {
+        return connection.clients().headers(this, clientId);
+    }
+
+    public static Resource resource(String name) {
+        return Resource.newBuilder().setName(name).build();
+    }
+
+    // ---- responses ----
+
+    public void respond(int code, String why) {
+        respond(code, why, Map.of(), ByteString.EMPTY);
+    }
+
+    public void done() {
+        done(Map.of());
+    }
+
+    public void done(Map<String, String> fields) {
+        respond(RemotingResponseCode.SUCCESS, "", fields, ByteString.EMPTY);
+    }
+
+    public void done(String body) {
+        respond(RemotingResponseCode.SUCCESS, "", Map.of(), ByteString.copyFromUtf8(body));
+    }
+
+    public void respond(int code, String why, Map<String, String> fields, ByteString body) {
+        if (!answered.compareAndSet(false, true)) {
+            return;
+        }
+        if (RequestCode.GET_COMMITTED_OFFSET.matches(frame)
+                && code != RemotingResponseCode.SUCCESS
+                && code != RemotingResponseCode.NOT_FOUND) {
+            // Clients up to 4.9.8 treat any error as "no offset", and would skip unread messages.
+            log.debug(
+                    "cannot return the committed offset to a remoting consumer group={} address={} reason={}",
+                    textOr("consumerGroup", ""),
+                    address(),
+                    why);
+            if (ClientLanguages.failsWithoutField(frame.language())) {
+                connection.answer(this, frame.answer(RemotingResponseCode.SUCCESS, why, Map.of(), ByteString.EMPTY));
+            } else if (ClientLanguages.isCpp(frame.language())) {
+                connection.answer(
+                        this,
+                        frame.answer(RemotingResponseCode.SUCCESS, why, CPP_OFFSET_QUERY_FAILED, ByteString.EMPTY));
+            } else {
+                connection.end();
+            }
+        } else if (code != RemotingResponseCode.SUCCESS && GoClientQuirks.ignoresResponseCode(frame)) {
+            log.debug(
+                    "a failed request of a Go client gets no response code={} address={} reason={}",
+                    frame.code(),
+                    address(),
+                    why);
+            connection.leaveUnanswered(this);
+        } else {
+            int sent = RequestCode.isSend(frame) ? RemotingResponseCode.forProducer(code, why) : code;
+            connection.answer(this, frame.answer(sent, why, fields, body));
+        }
+    }
+
+    public void respondWith(Status status) {
+        respond(RemotingResponseCode.of(status), status.getMessage());
+    }
+
+    /** Cancels the latest call of this request, because its result is no longer needed. */
+    public void cancel() {
+        cancelled = true;
+        cancellation.run();
+    }
+
+    public boolean isCancelled() {
+        return cancelled;
+    }
+
+    /** Sets the action that cancels the latest call. The action must tolerate being run twice. */
+    public void onCancel(Runnable action) {
+        cancellation = action;
+        if (cancelled) {
+            action.run();
+        }
+    }
+
+    /** Fails the request because a call for it got no usable response. */
+    public void fail(String why) {
+        failure.accept(why);
+    }
+
+    /**
+     * Returns a request for calls that do not produce this request's response and may outlive it. It keeps only the
+     * data that identifies the client.
+     */
+    public RemotingRequest detached(Consumer<String> failed) {
+        RemotingRequest beside = new RemotingRequest(connection, frame.withoutContent(ABOUT_CLIENTS));
+        beside.user = user;
+        beside.userSinceMillis = userSinceMillis;
+        beside.answered.set(true);
+        beside.written(); // A detached request has no response to write.
+        beside.failure = failed;
+        return beside;
+    }
+
+    public boolean isAnswered() {
+        return answered.get();
+    }
+
+    /** Called when the connection has written the response, or has closed. */
+    void written() {
+        List<Runnable> actions;
+        synchronized (whenWritten) {
+            isWritten = true;
+            actions = List.copyOf(whenWritten);
+            whenWritten.clear();
+        }
+        actions.forEach(Runnable::run);
+    }
+
+    /** Replaces the response to an admin call that is rejected for its credentials or permissions. */
+    public void onDenied(Consumer<String> action) {
+        denial = action;
+    }
+
+    // ---- calls ----
+
+    /** Makes an in-process gRPC call that has one response; see {@link #callStreaming}. */
+    public <A> void call(
+            MethodDescriptor<?, A> method,
+            String clientId,
+            MessageLite message,
+            Duration timeout,
+            Consumer<A> answered) {
+        callStreaming(method, clientId, message, timeout, responses -> {
+            answered.accept(method.parseResponse(responses.get(0).newInput()));
+        });
+    }
+
+    /**
+     * Makes an in-process gRPC call on behalf of this request. The call passes the same admission, memory accounting and
+     * routing as one from the network. If it ends without a response, this request {@link #fail fails}.
+     *
+     * @param answered receives all responses when the call has ended
+     */
+    public void callStreaming(
+            MethodDescriptor<?, ?> method,
+            String clientId,
+            MessageLite message,
+            Duration timeout,
+            Consumer<List<ByteString>> answered) {
+        List<ByteString> messages = new ArrayList<>(2);
+        InProcessServerCall[] call = new InProcessServerCall[1];
+        InProcessServerCall started = connection.newCall(method, new InProcessServerCall.ResponseListener() {
+            @Override
+            public void next(ByteString answer) {
+                messages.add(answer);
+            }
+
+            @Override
+            public void end(io.grpc.Status status) {
+                connection.calls.remove(call[0]);
+                String why = String.valueOf(status.getDescription());
+                switch (status.getCode()) {
+                    case OK -> {
+                        whenWritten(call[0]::read);
+                        run(() -> answered.accept(messages));
+                    }
+                    case PERMISSION_DENIED, UNAUTHENTICATED -> (isAnswered() ? failure : denial).accept(why);
+                    case DEADLINE_EXCEEDED -> fail("no leader responded in time");
+                    default -> fail(why);
+                }
+            }
+        });
+        call[0] = started;
+
+        connection.calls.add(started);
+        started.start(headers(clientId), timeout.toNanos());
+        started.send(message.toByteString());
+        started.halfClose();
+        onCancel(() -> started.cancel(io.grpc.Status.CANCELLED));
+    }
+
+    /** Runs the action, and turns an exception into an error response. */
+    void run(Runnable action) {
+        try {
+            action.run();
+        } catch (RemotingResponseCode.RejectedException refused) {
+            respond(refused.code, refused.why());
+        } catch (RuntimeException e) {
+            log.error("a request of a remoting client failed code={} address={}", frame.code(), address(), e);
+            fail("see the server's log");
+        }
+    }
+
+    /**
+     * Runs the action on the connection's thread, after the callback of the current call has returned. The action may
+     * propose a log entry.
+     */
+    public void next(Runnable action) {
+        connection.later(0, () -> run(action));
+    }
+
+    /** Charges the bytes to the response memory until the client has read the response. */
+    public void charge(long bytes) {
+        ByteBudget answers = connection.answerMemory();
+        answers.forceTake(bytes);
+        whenWritten(() -> answers.release(bytes));
+    }
+
+    /** Runs the action when the response is written or the connection closes, or immediately if that has happened. */
+    public void whenWritten(Runnable action) {
+        synchronized (whenWritten) {
+            if (!isWritten) {
+                whenWritten.add(action);
+                return;
+            }
+        }
+        action.run();
+    }
+}

@@ -1,0 +1,273 @@
+package io.argosy.server.remoting;
+
+import io.argosy.proto.v2.MessagingServiceGrpc;
+import io.argosy.proto.v2.Permission;
+import io.argosy.proto.v2.QueryRouteRequest;
+import io.argosy.wire.name.HostPortFormat;
+import io.argosy.wire.name.ResourceNames;
+import io.argosy.wire.route.GrpcClientType;
+import io.argosy.wire.route.RouteEncoder;
+import io.argosy.wire.route.RouteSource;
+import io.argosy.wire.route.RouteSource.BrokerGroup;
+import io.argosy.wire.route.RouteSource.Replica;
+import io.argosy.wire.route.RouteSource.TopicQueues;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Handles the route requests of remoting clients. Clients retry a send immediately only on another broker name, so each
+ * replica of a broker group has its own name: the first for reading and writing, the others for writing. All names lead
+ * to the same queues. The number of names never changes when a replica fails, because applications select queues by it;
+ * the name of a failed replica leads to a live one.
+ */
+public final class RemotingRouteHandler {
+
+    /** The cluster name that clients see. */
+    public static final String CLUSTER = "argosy";
+
+    /** The topic to which clients send replies. Replies are not stored. */
+    public static final String REPLY_TOPIC = CLUSTER + "_REPLY_TOPIC";
+
+    /** {@code createTopic} of a client sends its request to the brokers in the route of this topic. */
+    private static final String CREATE_TOPIC_KEY = "TBW102";
+
+    /** The timeout of the permission check, which is shorter than the client's timeout of 3 s. */
+    private static final Duration TIMEOUT = Duration.ofMillis(2500);
+
+    private static final int FIELD_CHARS_MAX = 2000;
+
+    private static final int READ = 4;
+    private static final int WRITE = 2;
+
+    /** The ordinal of 4.9.4, the first version that accepts quoted numeric keys in JSON. */
+    private static final int STANDARD_JSON = 401;
+
+    private final RouteSource source;
+    private final RouteEncoder encoder;
+    private final RemotingAccessControl keys;
+
+    public RemotingRouteHandler(RouteSource source, RemotingAccessControl keys) {
+        this.keys = keys;
+        this.source = source;
+        this.encoder = new RouteEncoder(source);
+    }
+
+    void route(RemotingRequest request) {
+        if (request.text("topic").equals(CREATE_TOPIC_KEY)) {
+            sendRoute(request, CREATE_TOPIC_KEY); // This topic has no namespace, and shows only broker addresses.
+            return;
+        }
+        String topic = request.full(request.text("topic"));
+        ifPermitted(request, topic, () -> sendRoute(request, topic));
+    }
+
+    /**
+     * Responds with the brokers of the cluster, to any client. Only live replicas are listed, because tools query each
+     * address. The dashboard looks up every broker name of a route here, but the cluster lists only the first name of
+     * each broker group.
+     */
+    void brokers(RemotingRequest request) {
+        boolean quoted = isQuoted(request);
+        List<String> brokers = new ArrayList<>();
+        List<BrokerGroup> groups = source.availableGroups();
+        for (BrokerGroup group : groups) {
+            Replica first = first(group);
+            List<String> addresses = new ArrayList<>();
+            addresses.add(address(0, first, quoted));
+            group.replicas().stream()
+                    .filter(replica -> replica.id() != first.id() && isAvailable(group, replica))
+                    .forEach(replica -> addresses.add(address(replica.id(), replica, quoted)));
+            brokers.add(RemotingJson.quoted(group.name()) + ':' + broker(group.name(), addresses));
+            extraNames(group)
+                    .forEach((name, replica) -> brokers.add(
+                            RemotingJson.quoted(name) + ':' + broker(name, List.of(address(0, replica, quoted)))));
+        }
+        request.done("{\"brokerAddrTable\":{" + String.join(",", brokers) + "},\"clusterAddrTable\":{"
+                + RemotingJson.quoted(CLUSTER) + ":"
+                + RemotingJson.array(groups.stream().map(BrokerGroup::name).toList()) + "}}");
+    }
+
+    static void systemTopics(RemotingRequest request) {
+        request.done("{\"topicList\":[" + RemotingJson.quoted(REPLY_TOPIC) + "]}");
+    }
+
+    /**
+     * Accepts and ignores the queue counts of an ordered topic, which clients use while a broker is away: routes always
+     * have all queues. Any other key-value configuration is rejected.
+     */
+    static void changeKeyValueConfig(RemotingRequest request) {
+        if (request.text("namespace").equals("ORDER_TOPIC_CONFIG")) {
+            request.done();
+        } else {
+            request.respond(
+                    RemotingResponseCode.UNKNOWN_CODE, "Argosy name servers do not store key-value configuration");
+        }
+    }
+
+    /** Gives the action the readable queue counts by broker name, or rejects the request as {@link #route} would. */
+    public void readQueueCounts(RemotingRequest request, String name, Consumer<Map<String, Integer>> action) {
+        String topic = request.full(name);
+        Runnable count = () -> {
+            List<TopicQueues> places = places(topic);
+            if (places.isEmpty()) {
+                request.respond(
+                        RemotingResponseCode.NO_TOPIC,
+                        RouteEncoder.topicNotFound(topic).getMessage());
+            } else {
+                action.accept(places.stream()
+                        .filter(place -> (permission(place.permission()) & READ) != 0)
+                        .collect(Collectors.toMap(place -> place.group().name(), TopicQueues::queueCount)));
+            }
+        };
+        ifPermitted(request, topic, () -> encoder.whenFresh(RemotingRequest.resource(topic), count));
+    }
+
+    private void ifPermitted(RemotingRequest request, String topic, Runnable action) {
+        if (!keys.checksRoutes() || !ReplyTopicRouting.groupsOf(topic, source).isEmpty()) {
+            action.run();
+            return;
+        }
+        if (request.frame.fields().values().stream().mapToInt(String::length).sum() > FIELD_CHARS_MAX) {
+            // A name server forwards the signed fields to a broker as headers, whose size is limited.
+            throw RemotingResponseCode.illegal("the request is too long");
+        }
+        // The gRPC route query checks the permission. Its route is not used, because it has another form.
+        var query = QueryRouteRequest.newBuilder().setTopic(RemotingRequest.resource(topic));
+        request.call(
+                MessagingServiceGrpc.getQueryRouteMethod(), request.clientId(""), query.build(), TIMEOUT, response -> {
+                    switch (response.getStatus().getCode()) {
+                        case OK, TOPIC_NOT_FOUND, ILLEGAL_TOPIC -> action.run();
+                        default -> request.respondWith(response.getStatus());
+                    }
+                });
+    }
+
+    private void sendRoute(RemotingRequest request, String topic) {
+        boolean quoted = isQuoted(request);
+        encoder.whenFresh(RemotingRequest.resource(topic), () -> {
+            List<TopicQueues> places = places(topic);
+            if (!places.isEmpty()) {
+                request.done(json(places, quoted));
+                return;
+            }
+            String hint = "; no running broker group has topic.autoCreate on, so use 'argosy topic create'";
+            String why = RouteEncoder.topicNotFound(topic).getMessage();
+            request.respond(RemotingResponseCode.NO_TOPIC, topic.equals(CREATE_TOPIC_KEY) ? why + hint : why);
+        });
+    }
+
+    private static boolean isQuoted(RemotingRequest request) {
+        return request.flag("acceptStandardJsonOnly") || request.frame.version() >= STANDARD_JSON;
+    }
+
+    private List<TopicQueues> places(String topic) {
+        List<BrokerGroup> ofReplies = ReplyTopicRouting.groupsOf(topic, source);
+        if (!ofReplies.isEmpty()) {
+            return singleQueue(ofReplies.stream(), Permission.WRITE);
+        }
+        if (topic.startsWith(ResourceNames.RETRY_PREFIX)) {
+            return singleQueue(source.availableGroups().stream(), Permission.READ_WRITE);
+        }
+        if (topic.equals(CREATE_TOPIC_KEY)) {
+            // This route has no queues, because a producer that gets no route for its own topic would send to these.
+            Stream<BrokerGroup> groups = source.availableGroups().stream();
+            return singleQueue(groups.filter(group -> group.autoCreateQueues().isPresent()), Permission.NONE);
+        }
+        return ResourceNames.topicProblem(topic).isPresent() ? List.of() : encoder.places(topic, GrpcClientType.JAVA);
+    }
+
+    private static List<TopicQueues> singleQueue(Stream<BrokerGroup> groups, Permission permission) {
+        return groups.map(group -> new TopicQueues(group, 1, List.of(), permission))
+                .toList();
+    }
+
+    private static String json(List<TopicQueues> places, boolean quoted) {
+        List<String> brokers = new ArrayList<>();
+        List<String> queues = new ArrayList<>();
+        for (TopicQueues place : places) {
+            BrokerGroup group = place.group();
+            Replica first = first(group);
+            List<String> addresses = new ArrayList<>();
+            addresses.add(address(0, first, quoted));
+            group.replicas()
+                    .forEach(
+                            each -> addresses.add(address(each.id(), isAvailable(group, each) ? each : first, quoted)));
+            brokers.add(broker(group.name(), addresses));
+            int permission = permission(place.permission());
+            queues.add(queue(group.name(), place.queueCount(), permission));
+            if ((permission & WRITE) != 0) {
+                extraNames(group).forEach((name, replica) -> {
+                    brokers.add(broker(name, List.of(address(0, replica, quoted))));
+                    queues.add(queue(name, place.queueCount(), WRITE));
+                });
+            }
+        }
+        return "{\"brokerDatas\":[" + String.join(",", brokers) + "],\"filterServerTable\":{},\"queueDatas\":["
+                + String.join(",", queues) + "]}";
+    }
+
+    /** Returns the write-only broker names of a broker group, and the replica of each. */
+    private static Map<String, Replica> extraNames(BrokerGroup group) {
+        Replica first = first(group);
+        Map<String, Replica> names = new LinkedHashMap<>();
+        for (Replica replica : group.replicas()) {
+            if (replica.id() != first.id()) {
+                names.put(group.name() + '/' + (names.size() + 2), isAvailable(group, replica) ? replica : first);
+            }
+        }
+        return names;
+    }
+
+    /**
+     * Returns whether the replica is live and accepts remoting clients. If no live replica is known to accept them,
+     * every live replica qualifies.
+     */
+    public static boolean isAvailable(BrokerGroup group, Replica replica) {
+        return replica.connected()
+                && (replica.remoting()
+                        || group.replicas().stream().noneMatch(each -> each.connected() && each.remoting()));
+    }
+
+    /** Returns the leader if it accepts remoting clients, and otherwise another live replica. */
+    public static Replica first(BrokerGroup group) {
+        return group.replicas().stream()
+                .filter(replica -> isAvailable(group, replica) && group.leader().equals(Optional.of(replica.id())))
+                .findFirst()
+                .or(() -> group.replicas().stream()
+                        .filter(replica -> isAvailable(group, replica))
+                        .findFirst())
+                .orElseGet(() -> group.replicas().get(0));
+    }
+
+    private static int permission(Permission permission) {
+        return switch (permission) {
+            case READ -> READ;
+            case WRITE -> WRITE;
+            case READ_WRITE -> READ | WRITE;
+            case NONE, PERMISSION_UNSPECIFIED, UNRECOGNIZED -> 0;
+        };
+    }
+
+    private static String address(int id, Replica replica, boolean quoted) {
+        String key = quoted ? "\"" + id + '"' : Integer.toString(id);
+        return key + ':' + RemotingJson.quoted(HostPortFormat.text(replica.clientHost(), replica.clientPort()));
+    }
+
+    private static String broker(String name, List<String> addresses) {
+        return "{\"brokerAddrs\":{" + String.join(",", addresses) + "},\"brokerName\":" + RemotingJson.quoted(name)
+                + ",\"cluster\":" + RemotingJson.quoted(CLUSTER) + '}';
+    }
+
+    private static String queue(String broker, int queues, int permission) {
+        return "{\"brokerName\":" + RemotingJson.quoted(broker) + ",\"perm\":" + permission + ",\"readQueueNums\":"
+                + ((permission & READ) == 0 ? 0 : queues) + ",\"writeQueueNums\":"
+                + ((permission & WRITE) == 0 ? 0 : queues) + ",\"topicSysFlag\":0}";
+    }
+}

@@ -1,0 +1,55 @@
+package io.argosy.server.rocketmq;
+
+import io.grpc.Context;
+import io.grpc.Deadline;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+
+/**
+ * The deadline of a client call.
+ *
+ * @param deadlineNanos the client's deadline on this process's monotonic clock
+ * @param answerNanos the latest time, on the same clock, at which to send a response so that it arrives before the
+ *     deadline
+ * @param endless whether the client set no deadline, so gRPC will never end the call
+ */
+record ClientCallDeadline(long deadlineNanos, long answerNanos, boolean endless, LongSupplier nanoClock) {
+
+    /** The timeout for calls without a deadline. RocketMQ gRPC clients always set one. */
+    private static final long DEFAULT_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+    /**
+     * The client's timeout divided by this number is reserved for sending the response, which is slower when many calls
+     * end at once.
+     */
+    private static final int ANSWER_PARTS = 5;
+
+    private static final long ANSWER_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(500);
+
+    /** Returns the deadline of the starting call, from the current gRPC context. */
+    static ClientCallDeadline now(LongSupplier nanoClock) {
+        Deadline deadline = Context.current().getDeadline();
+        long leftNanos = deadline == null ? DEFAULT_NANOS : deadline.timeRemaining(TimeUnit.NANOSECONDS);
+        long deadlineNanos = nanoClock.getAsLong() + leftNanos;
+        long answerNanos = deadlineNanos - Math.max(ANSWER_NANOS_MIN, leftNanos / ANSWER_PARTS);
+        return new ClientCallDeadline(deadlineNanos, answerNanos, deadline == null, nanoClock);
+    }
+
+    /** Runs the action at the latest time to send a response, or immediately if that time has passed. */
+    void beforeDeadline(Runnable action) {
+        in(answerNanos - nanoClock.getAsLong()).execute(action);
+    }
+
+    /** For a call without a deadline, runs the action after the time that the client has to read the response. */
+    void whenReadTooSlowly(Runnable action) {
+        if (endless) {
+            in(DEFAULT_NANOS).execute(action);
+        }
+    }
+
+    private static Executor in(long nanos) {
+        return CompletableFuture.delayedExecutor(Math.max(0, nanos), TimeUnit.NANOSECONDS, Runnable::run);
+    }
+}

@@ -1,0 +1,193 @@
+package io.argosy.server.rocketmq;
+
+import com.google.protobuf.ByteString;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.MessagingServiceGrpc;
+import io.argosy.proto.v2.Status;
+import io.argosy.server.listener.ClientListenerFactory;
+import io.argosy.wire.grpc.MarshallerOverrides;
+import io.argosy.wire.grpc.ProtobufFieldLimit;
+import io.argosy.wire.name.Namespaces;
+import io.argosy.wire.protocol.ClientHeaders;
+import io.argosy.wire.protocol.ClientRpcMethod;
+import io.grpc.BindableService;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerServiceDefinition;
+import java.time.InstantSource;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Builds gRPC services that pass each unparsed request to a handler as an {@link IncomingCall}. */
+public final class ClientGrpcServiceFactory {
+
+    private static final Logger log = LoggerFactory.getLogger(ClientGrpcServiceFactory.class);
+
+    private final BiFunction<ClientRpcMethod, ClientHeaders, HeaderAuthResult> admissions;
+    private final Supplier<Namespaces> namespaces;
+    private final InstantSource clock;
+    private final LongSupplier nanoClock;
+
+    /**
+     * @param admissions authenticates the headers of a call; called on any thread
+     * @param namespaces supplies the isolated namespaces; called on any thread
+     */
+    public ClientGrpcServiceFactory(
+            Function<ClientHeaders, HeaderAuthResult> admissions,
+            Supplier<Namespaces> namespaces,
+            InstantSource clock,
+            LongSupplier nanoClock) {
+        this((method, headers) -> admissions.apply(headers), namespaces, clock, nanoClock);
+    }
+
+    /** Creates an instance for a server whose authentication depends on the RPC method. */
+    public ClientGrpcServiceFactory(
+            BiFunction<ClientRpcMethod, ClientHeaders, HeaderAuthResult> admissions,
+            Supplier<Namespaces> namespaces,
+            InstantSource clock,
+            LongSupplier nanoClock) {
+        this.admissions = admissions;
+        this.namespaces = namespaces;
+        this.clock = clock;
+        this.nanoClock = nanoClock;
+    }
+
+    /**
+     * Builds the RocketMQ messaging service, for a listener created by {@link io.argosy.server.listener.ClientListenerFactory}.
+     *
+     * @param calls handles all calls except Telemetry, as described at {@link #service}
+     * @param telemetry handles the Telemetry streams
+     */
+    public ServerServiceDefinition messagingService(
+            Consumer<IncomingCall> calls, ServerCallHandler<ByteString, ByteString> telemetry) {
+        return service(
+                new MessagingServiceGrpc.MessagingServiceImplBase() {},
+                calls,
+                Map.of(MessagingServiceGrpc.getTelemetryMethod(), telemetry));
+    }
+
+    /**
+     * Builds a service whose methods are {@link ClientRpcMethod}s.
+     *
+     * @param calls handles each call on a network thread. It never gets a request larger than
+     *     {@link ClientListenerFactory#REQUEST_BYTES_MAX}, or one without a client ID other than a Heartbeat
+     */
+    public ServerServiceDefinition service(BindableService methods, Consumer<IncomingCall> calls) {
+        return service(methods, calls, Map.of());
+    }
+
+    private ServerServiceDefinition service(
+            BindableService methods,
+            Consumer<IncomingCall> calls,
+            Map<MethodDescriptor<?, ?>, ServerCallHandler<ByteString, ByteString>> conversations) {
+        ServerServiceDefinition service = methods.bindService();
+        Map<MethodDescriptor<?, ?>, ServerCallHandler<ByteString, ByteString>> handlers = new HashMap<>(conversations);
+        for (ClientRpcMethod method : ClientRpcMethod.all()) {
+            if (service.getServiceDescriptor().getMethods().contains(method.descriptor())) {
+                handlers.put(method.descriptor(), (call, headers) -> start(method, calls, call, headers));
+            }
+        }
+        return MarshallerOverrides.withRawMethods(service, handlers);
+    }
+
+    private ServerCall.Listener<ByteString> start(
+            ClientRpcMethod method,
+            Consumer<IncomingCall> calls,
+            ServerCall<ByteString, ByteString> call,
+            Metadata metadata) {
+        ClientHeaders headers = ClientHeaders.of(metadata);
+        HeaderAuthResult admission = admissions.apply(method, headers);
+        IncomingCall incoming =
+                new IncomingCall(call, method, headers, admission, ClientCallDeadline.now(nanoClock), clock);
+        incoming.opened();
+        // Request two messages in order to detect a second one, which is an error.
+        call.request(2);
+        return new RequestListener(incoming, calls);
+    }
+
+    private void dispatch(IncomingCall call, Consumer<IncomingCall> calls, ByteString request) {
+        if (!call.accept(request)) {
+            return;
+        }
+        Optional<Status> idProblem = call.headers().idProblem();
+        if (idProblem.isPresent()
+                && !(call.headers().clientId().isEmpty() && call.method() == ClientRpcMethod.HEARTBEAT)) {
+            call.respond(idProblem.get());
+            return;
+        }
+        if (call.method().hasTooManyFields(request)) {
+            call.reject(Code.PAYLOAD_TOO_LARGE, ProtobufFieldLimit.EXCEEDED);
+            return;
+        }
+        try {
+            if (call.qualifyNames(namespaces.get())) {
+                calls.accept(call);
+            }
+        } catch (RuntimeException e) {
+            log.error(
+                    "call failed method={} clientId={} requestId={}",
+                    call.method(),
+                    call.headers().clientId(),
+                    call.headers().requestId(),
+                    e);
+            call.reject(Code.INTERNAL_ERROR, "see the server's log");
+        }
+    }
+
+    private final class RequestListener extends ServerCall.Listener<ByteString> {
+
+        private final IncomingCall call;
+        private final Consumer<IncomingCall> calls;
+        private ByteString request = ByteString.EMPTY;
+        private int messages;
+
+        RequestListener(IncomingCall call, Consumer<IncomingCall> calls) {
+            this.call = call;
+            this.calls = calls;
+        }
+
+        @Override
+        public void onMessage(ByteString message) {
+            messages++;
+            request = call.received(message.size()) ? message : ByteString.EMPTY;
+        }
+
+        @Override
+        public void onHalfClose() {
+            ByteString complete = request;
+            // Release the request, because gRPC keeps this listener until the client has read the response.
+            request = ByteString.EMPTY;
+            if (messages == 1) {
+                dispatch(call, calls, complete);
+            } else {
+                call.reject(Code.BAD_REQUEST, messages + " request messages instead of one");
+            }
+        }
+
+        @Override
+        public void onCancel() {
+            call.clientGone();
+            call.over();
+        }
+
+        @Override
+        public void onComplete() {
+            call.over();
+        }
+
+        @Override
+        public void onReady() {
+            call.becameReady();
+        }
+    }
+}

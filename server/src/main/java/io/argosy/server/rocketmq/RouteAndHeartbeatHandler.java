@@ -1,0 +1,201 @@
+package io.argosy.server.rocketmq;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Message;
+import io.argosy.proto.v2.Broker;
+import io.argosy.proto.v2.ClientType;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.HeartbeatRequest;
+import io.argosy.proto.v2.HeartbeatResponse;
+import io.argosy.proto.v2.MessageQueue;
+import io.argosy.proto.v2.MessageType;
+import io.argosy.proto.v2.NotifyClientTerminationRequest;
+import io.argosy.proto.v2.NotifyClientTerminationResponse;
+import io.argosy.proto.v2.Permission;
+import io.argosy.proto.v2.QueryAssignmentRequest;
+import io.argosy.proto.v2.QueryRouteRequest;
+import io.argosy.proto.v2.QueryRouteResponse;
+import io.argosy.proto.v2.Resource;
+import io.argosy.proto.v2.Status;
+import io.argosy.server.session.ClientKind;
+import io.argosy.server.session.ClientSessionAuthorizer.AccessClaim;
+import io.argosy.server.session.TelemetryStreamHandler;
+import io.argosy.wire.name.Namespaces;
+import io.argosy.wire.name.ResourceNames;
+import io.argosy.wire.protocol.ClientRpcMethod;
+import io.argosy.wire.protocol.Statuses;
+import io.argosy.wire.route.GrpcClientType;
+import io.argosy.wire.route.RouteEncoder;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Handles the RPCs that any replica or name server can serve without a leader: routes, assignments, heartbeats and
+ * client termination.
+ */
+public final class RouteAndHeartbeatHandler {
+
+    private final RouteEncoder routes;
+    private final TelemetryStreamHandler telemetry;
+
+    /** @param telemetry is notified of client heartbeats and terminations */
+    public RouteAndHeartbeatHandler(RouteEncoder routes, TelemetryStreamHandler telemetry) {
+        this.routes = routes;
+        this.telemetry = telemetry;
+    }
+
+    /** Handles the call and returns true, or does nothing and returns false if the method is not served locally. */
+    public boolean answer(IncomingCall call) {
+        ClientRpcMethod method = call.method();
+        try {
+            if (method == ClientRpcMethod.QUERY_ROUTE) {
+                queryRoute(call);
+            } else if (method == ClientRpcMethod.QUERY_ASSIGNMENT) {
+                queryAssignment(call);
+            } else if (method == ClientRpcMethod.HEARTBEAT) {
+                heartbeat(call);
+            } else if (method == ClientRpcMethod.NOTIFY_CLIENT_TERMINATION) {
+                notifyClientTermination(call);
+            } else {
+                return false;
+            }
+        } catch (InvalidProtocolBufferException e) {
+            call.reject(Code.BAD_REQUEST, "the request is not a protobuf message: " + e.getMessage());
+        }
+        return true;
+    }
+
+    private void queryRoute(IncomingCall call) throws InvalidProtocolBufferException {
+        QueryRouteRequest request = QueryRouteRequest.parseFrom(call.request());
+        Optional<String> problem = ResourceNames.topicProblem(request.getTopic().getName());
+        if (problem.isPresent()) {
+            call.reject(Code.ILLEGAL_TOPIC, problem.get());
+            return;
+        }
+        Optional<Status> refusal = telemetry.routeProblem(
+                call.headers(), call.connection(), request.getTopic().getName());
+        if (refusal.isPresent()) {
+            if (call.headers().python()
+                    && !call.headers().userAgent().isEmpty()) { // Remoting clients send no user agent.
+                respond(call, routeBack(request, call.namespace()));
+            } else {
+                call.respond(refusal.get());
+            }
+            return;
+        }
+        if (rejectIfFull(call)) {
+            return;
+        }
+        routes.whenFresh(
+                request.getTopic(),
+                () -> respond(call, routes.queryRoute(request.getTopic(), call.namespace(), caller(call))));
+    }
+
+    /**
+     * Returns a route that points back to the queried endpoints, for a Python client that lacks permission. That client
+     * hides the reason for a failed route lookup from its application, but does report the rejection of its next
+     * request.
+     */
+    private static QueryRouteResponse routeBack(QueryRouteRequest request, String namespace) {
+        Resource topic = request.getTopic();
+        return QueryRouteResponse.newBuilder()
+                .setStatus(Statuses.OK)
+                .addMessageQueues(MessageQueue.newBuilder()
+                        .setTopic(topic.toBuilder().setName(Namespaces.strip(namespace, topic.getName())))
+                        .setPermission(Permission.READ_WRITE)
+                        .setBroker(Broker.newBuilder().setName("refused").setEndpoints(request.getEndpoints()))
+                        .addAllAcceptMessageTypes(List.of(
+                                MessageType.NORMAL, MessageType.FIFO, MessageType.DELAY, MessageType.TRANSACTION)))
+                .build();
+    }
+
+    private void queryAssignment(IncomingCall call) throws InvalidProtocolBufferException {
+        QueryAssignmentRequest request = QueryAssignmentRequest.parseFrom(call.request());
+        Optional<String> topicProblem =
+                ResourceNames.topicProblem(request.getTopic().getName());
+        Optional<String> groupProblem =
+                ResourceNames.groupProblem(request.getGroup().getName());
+        if (topicProblem.isPresent()) {
+            call.reject(Code.ILLEGAL_TOPIC, topicProblem.get());
+        } else if (groupProblem.isPresent()) {
+            call.reject(Code.ILLEGAL_CONSUMER_GROUP, groupProblem.get());
+        } else if (!rejectIfDenied(
+                        call,
+                        new AccessClaim(
+                                request.getGroup().getName(),
+                                List.of(request.getTopic().getName()),
+                                List.of()))
+                && !rejectIfFull(call)) {
+            routes.whenFresh(
+                    request.getTopic(),
+                    () -> respond(call, routes.queryAssignment(request.getTopic(), call.namespace(), caller(call))));
+        }
+    }
+
+    /** Rejects the call if the response memory is full. The route of a topic with thousands of queues is large. */
+    private static boolean rejectIfFull(IncomingCall call) {
+        if (!call.responseMemory().isFull()) {
+            return false;
+        }
+        call.reject(Code.TOO_MANY_REQUESTS, "unread responses fill the server's response memory, try again");
+        return true;
+    }
+
+    private void heartbeat(IncomingCall call) throws InvalidProtocolBufferException {
+        HeartbeatRequest request = HeartbeatRequest.parseFrom(call.request());
+        ClientType type = request.getClientType();
+        String group = request.getGroup().getName();
+        boolean consumer = type != ClientType.PRODUCER && type != ClientType.CLIENT_TYPE_UNSPECIFIED;
+        Optional<ClientKind> kind = ClientKind.ofNumber(request.getClientTypeValue());
+        if (kind.isEmpty()) {
+            call.reject(Code.UNRECOGNIZED_CLIENT_TYPE, "this server has no clients of type " + type);
+            return;
+        }
+        Optional<String> groupProblem = consumer ? ResourceNames.groupProblem(group) : Optional.empty();
+        if (groupProblem.isPresent()) {
+            call.reject(Code.ILLEGAL_CONSUMER_GROUP, groupProblem.get());
+            return;
+        }
+        // The Go client sends one heartbeat without headers while it recovers a stream.
+        if (!call.headers().clientId().isEmpty()) {
+            if (rejectIfDenied(call, AccessClaim.ofGroup(consumer ? group : ""))) {
+                return;
+            }
+            telemetry.seen(call.headers(), kind.get(), consumer ? group : "");
+        }
+        respond(call, HeartbeatResponse.newBuilder().setStatus(Statuses.OK).build());
+    }
+
+    private void notifyClientTermination(IncomingCall call) throws InvalidProtocolBufferException {
+        NotifyClientTerminationRequest request = NotifyClientTerminationRequest.parseFrom(call.request());
+        String group = request.getGroup().getName();
+        if (rejectIfDenied(
+                call, AccessClaim.ofGroup(ResourceNames.groupProblem(group).isEmpty() ? group : ""))) {
+            return;
+        }
+        telemetry.gone(call.headers());
+        respond(
+                call,
+                NotifyClientTerminationResponse.newBuilder()
+                        .setStatus(Statuses.OK)
+                        .build());
+    }
+
+    /** Rejects the call and returns true if the client lacks permission for the claimed access. */
+    private boolean rejectIfDenied(IncomingCall call, AccessClaim claim) {
+        Optional<Status> problem = telemetry.problem(call.headers(), call.connection(), claim);
+        problem.ifPresent(call::respond);
+        return problem.isPresent();
+    }
+
+    private static GrpcClientType caller(IncomingCall call) {
+        return call.headers().argosy()
+                ? GrpcClientType.ARGOSY
+                : GrpcClientType.of(call.headers().language(), call.headers().node(), call.encrypted());
+    }
+
+    private static void respond(IncomingCall call, Message response) {
+        call.next(response.toByteString());
+        call.complete();
+    }
+}

@@ -1,0 +1,41 @@
+package io.argosy.server.session;
+
+import java.util.List;
+
+/**
+ * A listener for client heartbeats, settings and termination, by {@link ClientKey}. Called on network threads and must
+ * not block.
+ */
+public interface ClientActivityListener {
+
+    /** A no-op listener, for servers that do not track clients. */
+    ClientActivityListener IGNORED = new ClientActivityListener() {
+        @Override
+        public void seen(String client, ClientKind kind, String group) {}
+
+        @Override
+        public void gone(String client) {}
+    };
+
+    /**
+     * Reports that a client is alive.
+     *
+     * @param group the consumer group, or empty if the client is not a consumer
+     */
+    void seen(String client, ClientKind kind, String group);
+
+    /** Reports the subscriptions in a consumer's settings. Called after {@link #seen}. */
+    default void subscribed(String client, List<TopicSubscription> subscriptions) {}
+
+    /** Reports the topics in a producer's settings. Called after {@link #seen}. */
+    default void publishes(String client, List<String> topics) {}
+
+    /** Reports a client's library and address. Called after {@link #seen}. */
+    default void described(String client, ClientLibraryInfo program) {}
+
+    /** Reports that a client has announced its termination. */
+    void gone(String client);
+
+    /** A consumer's subscription to a topic, with a tag expression or an SQL92 condition. */
+    record TopicSubscription(String topic, boolean sql, String expression) {}
+}

@@ -1,0 +1,43 @@
+package io.argosy.server.session;
+
+import io.argosy.wire.name.HostPortFormat;
+import io.argosy.wire.protocol.ClientHeaders;
+import io.grpc.Attributes;
+import io.grpc.Grpc;
+import java.net.InetSocketAddress;
+
+/**
+ * Describes a client's library and location for operators. Unknown values are empty strings.
+ *
+ * @param language the language that the client reports, such as JAVA or GO
+ * @param version the library version; for the Argosy client, it starts with the library name
+ * @param address the remote address of the connection, which may be a proxy
+ * @param namespace the namespace that the client reports
+ */
+public record ClientLibraryInfo(String language, String version, String address, String namespace) {
+
+    public static final ClientLibraryInfo UNKNOWN = new ClientLibraryInfo("", "", "", "");
+
+    /** The maximum length of each stored value, because clients can send arbitrary text. */
+    private static final int CHARACTERS_MAX = 100;
+
+    /** @param connection the transport attributes of the call */
+    static ClientLibraryInfo of(ClientHeaders headers, Attributes connection, String namespace) {
+        String version = headers.argosy() ? headers.userAgent().split(" ", 2)[0] : headers.clientVersion();
+        String address = !headers.forwarded()
+                        && connection.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR) instanceof InetSocketAddress from
+                ? HostPortFormat.text(from.getAddress().getHostAddress(), from.getPort())
+                : "";
+        return new ClientLibraryInfo(
+                headers.node() ? "NODEJS" : brief(headers.language()), brief(version), address, brief(namespace));
+    }
+
+    /** Returns whether this is the Argosy Java client. */
+    public boolean isArgosy() {
+        return version.startsWith("argosy-client/");
+    }
+
+    private static String brief(String text) {
+        return text.length() <= CHARACTERS_MAX ? text : text.substring(0, CHARACTERS_MAX);
+    }
+}

@@ -1,0 +1,104 @@
+package io.argosy.server.session;
+
+import io.argosy.proto.v2.Resource;
+import io.argosy.proto.v2.Settings;
+import io.argosy.proto.v2.Status;
+import io.argosy.proto.v2.SubscriptionEntry;
+import io.argosy.server.listener.ClientConnection;
+import io.argosy.wire.access.AuthenticationResult;
+import io.argosy.wire.protocol.ClientHeaders;
+import java.util.List;
+import java.util.Optional;
+
+/** Authenticates clients and authorizes the topics and consumer group that they declare. Thread-safe. */
+public interface ClientSessionAuthorizer {
+
+    /** Allows everything, for servers without access control. */
+    ClientSessionAuthorizer OPEN = new ClientSessionAuthorizer() {
+        @Override
+        public AuthenticationResult identify(ClientHeaders headers) {
+            return AuthenticationResult.NONE;
+        }
+
+        @Override
+        public Optional<Status> problem(ClientHeaders headers, ClientConnection connection, AccessClaim claim) {
+            return Optional.empty();
+        }
+
+        @Override
+        public Optional<Status> routeProblem(ClientHeaders headers, ClientConnection connection, String topic) {
+            return Optional.empty();
+        }
+
+        @Override
+        public Optional<Status> connectionProblem(ClientHeaders headers, ClientConnection connection) {
+            return Optional.empty();
+        }
+
+        @Override
+        public boolean ignoresKeys() {
+            return false;
+        }
+    };
+
+    /**
+     * The access that a client declares: its consumer group and the topics that it reads and writes.
+     *
+     * @param group the consumer group, or empty if the client does not consume
+     */
+    record AccessClaim(String group, List<String> reads, List<String> writes) {
+
+        public AccessClaim {
+            reads = List.copyOf(reads);
+            writes = List.copyOf(writes);
+        }
+
+        /** Returns a claim for a consumer group and no topics. */
+        public static AccessClaim ofGroup(String group) {
+            return new AccessClaim(group, List.of(), List.of());
+        }
+
+        /** Returns a claim to write to one topic. */
+        public static AccessClaim toWrite(String topic) {
+            return new AccessClaim("", List.of(), List.of(topic));
+        }
+
+        static AccessClaim of(Settings sent) {
+            return new AccessClaim(
+                    sent.getSubscription().getGroup().getName(),
+                    sent.getSubscription().getSubscriptionsList().stream()
+                            .map(SubscriptionEntry::getTopic)
+                            .map(Resource::getName)
+                            .toList(),
+                    sent.getPublishing().getTopicsList().stream()
+                            .map(Resource::getName)
+                            .toList());
+        }
+    }
+
+    /** Authenticates the caller from its headers. */
+    AuthenticationResult identify(ClientHeaders headers);
+
+    /**
+     * Returns whether the client can have no permissions at all. Its settings are still read, so that it can be sent
+     * the reason.
+     */
+    default boolean isUnauthenticated(ClientHeaders headers) {
+        return false;
+    }
+
+    /** Returns the error to send if the client lacks permission for the claim. */
+    Optional<Status> problem(ClientHeaders headers, ClientConnection connection, AccessClaim claim);
+
+    /**
+     * Returns the error to send if the client may not look up the topic's route. A lookup does not say whether the
+     * client will read or write.
+     */
+    Optional<Status> routeProblem(ClientHeaders headers, ClientConnection connection, String topic);
+
+    /** Returns the error to send if the connection exceeds its user's connection quota. */
+    Optional<Status> connectionProblem(ClientHeaders headers, ClientConnection connection);
+
+    /** Returns whether access keys are ignored because access control is off, which warrants a warning. */
+    boolean ignoresKeys();
+}

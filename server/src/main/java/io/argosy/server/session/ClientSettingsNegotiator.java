@@ -1,0 +1,161 @@
+package io.argosy.server.session;
+
+import io.argosy.proto.v2.ClientType;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.CustomizedBackoff;
+import io.argosy.proto.v2.ExponentialBackoff;
+import io.argosy.proto.v2.Metric;
+import io.argosy.proto.v2.Publishing;
+import io.argosy.proto.v2.Resource;
+import io.argosy.proto.v2.RetryPolicy;
+import io.argosy.proto.v2.Settings;
+import io.argosy.proto.v2.Status;
+import io.argosy.proto.v2.Subscription;
+import io.argosy.proto.v2.SubscriptionEntry;
+import io.argosy.wire.name.ResourceNames;
+import io.argosy.wire.protocol.ClientHeaders;
+import io.argosy.wire.protocol.LargeReceivePolicy;
+import io.argosy.wire.protocol.ProtoTimes;
+import io.argosy.wire.protocol.Statuses;
+import java.util.Optional;
+import java.util.function.Function;
+
+/**
+ * Validates a client's settings and builds the response, which echoes them with the server-controlled fields filled in.
+ */
+public final class ClientSettingsNegotiator {
+
+    /** The maximum number of subscriptions per consumer. Its replica and the leader store and scan the list. */
+    public static final int SUBSCRIPTIONS_MAX = 4096;
+
+    /** The maximum total length of one consumer's filter expressions. */
+    public static final int FILTER_CHARACTERS_MAX = 256 << 10;
+
+    private final ClientSettingsPolicy policy;
+    private final Function<String, ClientSettingsPolicy> ofGroup;
+
+    /** Creates an instance that uses the same policy for all consumer groups. */
+    public ClientSettingsNegotiator(ClientSettingsPolicy policy) {
+        this(policy, group -> policy);
+    }
+
+    /** @param ofGroup returns the policy for a consumer group */
+    public ClientSettingsNegotiator(ClientSettingsPolicy policy, Function<String, ClientSettingsPolicy> ofGroup) {
+        this.policy = policy;
+        this.ofGroup = ofGroup;
+    }
+
+    /** The result of validating a client's settings. */
+    sealed interface Outcome {
+        record Accepted(Settings settings) implements Outcome {}
+
+        /** The settings are well-formed but not allowed. The status tells the client why. */
+        record Rejected(Status status) implements Outcome {}
+
+        /** The settings are inconsistent in a way that no real client produces. */
+        record Malformed(String reason) implements Outcome {}
+    }
+
+    Outcome answer(Settings sent, ClientHeaders client) {
+        if (ClientKind.ofNumber(sent.getClientTypeValue()).isEmpty()) {
+            return new Outcome.Rejected(Statuses.of(
+                    Code.UNRECOGNIZED_CLIENT_TYPE, "this server has no clients of type " + sent.getClientType()));
+        }
+        return switch (sent.getPubSubCase()) {
+            case PUBLISHING -> publishing(sent);
+            case SUBSCRIPTION -> subscription(sent, client);
+            case PUBSUB_NOT_SET -> new Outcome.Malformed("settings of neither a producer nor a consumer");
+        };
+    }
+
+    private Outcome publishing(Settings sent) {
+        if (sent.getClientType() != ClientType.PRODUCER && sent.getClientType() != ClientType.CLIENT_TYPE_UNSPECIFIED) {
+            return new Outcome.Malformed("publishing settings of a " + sent.getClientType());
+        }
+        for (Resource topic : sent.getPublishing().getTopicsList()) {
+            Optional<String> problem = ResourceNames.topicProblem(topic.getName());
+            if (problem.isPresent()) {
+                return new Outcome.Rejected(Statuses.of(Code.ILLEGAL_TOPIC, problem.get()));
+            }
+        }
+        Publishing.Builder publishing = sent.getPublishing().toBuilder()
+                .setMaxBodySize(policy.bodyBytesMax())
+                .setValidateMessageType(true);
+        RetryPolicy.Builder backoff = RetryPolicy.newBuilder()
+                .setMaxAttempts(policy.sendAttempts())
+                .setExponentialBackoff(exponential(policy.sendBackoff()));
+        return accepted(sent.toBuilder().setPublishing(publishing).setBackoffPolicy(backoff));
+    }
+
+    private Outcome subscription(Settings sent, ClientHeaders client) {
+        if (sent.getClientType() == ClientType.PRODUCER) {
+            return new Outcome.Malformed("subscription settings of a producer");
+        }
+        Optional<String> groupProblem =
+                ResourceNames.groupProblem(sent.getSubscription().getGroup().getName());
+        if (groupProblem.isPresent()) {
+            return new Outcome.Rejected(Statuses.of(Code.ILLEGAL_CONSUMER_GROUP, groupProblem.get()));
+        }
+        Optional<String> tooMuch = checkLimits(sent.getSubscription());
+        if (tooMuch.isPresent()) {
+            return new Outcome.Rejected(Statuses.of(Code.BAD_REQUEST, tooMuch.get()));
+        }
+        for (SubscriptionEntry entry : sent.getSubscription().getSubscriptionsList()) {
+            Optional<String> problem =
+                    ResourceNames.topicProblem(entry.getTopic().getName());
+            if (problem.isPresent()) {
+                return new Outcome.Rejected(Statuses.of(Code.ILLEGAL_TOPIC, problem.get()));
+            }
+        }
+        ClientSettingsPolicy own =
+                ofGroup.apply(sent.getSubscription().getGroup().getName());
+        Subscription.Builder subscription = sent.getSubscription().toBuilder()
+                // The broker keeps the order. A client with this flag would retry failed messages locally, and
+                // block the rest of the response meanwhile.
+                .setFifo(false)
+                .setReceiveBatchSize(
+                        LargeReceivePolicy.isOfferedTo(client)
+                                ? LargeReceivePolicy.ANNOUNCED_BATCH_SIZE
+                                : own.receiveBatchSize())
+                .setLongPollingTimeout(ProtoTimes.toProto(own.longPolling()));
+        RetryPolicy.Builder backoff = RetryPolicy.newBuilder().setMaxAttempts(own.deliveryAttempts());
+        if (client.node()) {
+            backoff.setExponentialBackoff(exponential(own.nodeRedelivery()));
+        } else {
+            CustomizedBackoff.Builder delays = CustomizedBackoff.newBuilder();
+            own.redeliveryDelays().forEach(delay -> delays.addNext(ProtoTimes.toProto(delay)));
+            backoff.setCustomizedBackoff(delays);
+        }
+        return accepted(sent.toBuilder().setSubscription(subscription).setBackoffPolicy(backoff));
+    }
+
+    private static Optional<String> checkLimits(Subscription wanted) {
+        if (wanted.getSubscriptionsCount() > SUBSCRIPTIONS_MAX) {
+            return Optional.of(
+                    "one consumer can subscribe to " + SUBSCRIPTIONS_MAX + " topics at most, and this one wants "
+                            + wanted.getSubscriptionsCount() + ": divide them among several");
+        }
+        int characters = wanted.getSubscriptionsList().stream()
+                .mapToInt(entry -> entry.getExpression().getExpression().length())
+                .sum();
+        return characters <= FILTER_CHARACTERS_MAX
+                ? Optional.empty()
+                : Optional.of("the filters of one consumer can have " + FILTER_CHARACTERS_MAX
+                        + " characters together at most, and those of this one have " + characters
+                        + ": divide its subscriptions among several");
+    }
+
+    /** Turns off client metrics, which clients would otherwise export over gRPC. */
+    private static Outcome accepted(Settings.Builder settings) {
+        return new Outcome.Accepted(
+                settings.setMetric(Metric.newBuilder().setOn(false)).build());
+    }
+
+    private static ExponentialBackoff exponential(ClientSettingsPolicy.Exponential backoff) {
+        return ExponentialBackoff.newBuilder()
+                .setInitial(ProtoTimes.toProto(backoff.initial()))
+                .setMax(ProtoTimes.toProto(backoff.max()))
+                .setMultiplier(backoff.multiplier())
+                .build();
+    }
+}

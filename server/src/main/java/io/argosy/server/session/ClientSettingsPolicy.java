@@ -1,0 +1,89 @@
+package io.argosy.server.session;
+
+import io.argosy.server.listener.ClientListenerFactory;
+import java.time.Duration;
+import java.util.List;
+
+/**
+ * The client settings that the server controls.
+ *
+ * @param bodyBytesMax the maximum message body size, 4 MiB by default; 0 would stop all producers
+ * @param sendAttempts the maximum attempts per send, including the first; 3 by default
+ * @param sendBackoff the backoff after TOO_MANY_REQUESTS; by default 500 ms, doubling up to 4 s. Together with the time
+ *     that the server holds calls, it lets a send survive about 10 s without a leader
+ * @param receiveBatchSize the maximum messages per response to a push consumer without large receives; 32 by default
+ * @param longPolling the long polling timeout of push consumers, in whole seconds; 20 s by default
+ * @param deliveryAttempts the maximum delivery attempts to a push consumer before dead-lettering, including the first;
+ *     17 by default
+ * @param redeliveryDelays the delay after each failed attempt; the last delay applies to all further attempts
+ * @param nodeRedelivery the redelivery backoff for the Node.js client, which supports only exponential backoff
+ */
+public record ClientSettingsPolicy(
+        int bodyBytesMax,
+        int sendAttempts,
+        Exponential sendBackoff,
+        int receiveBatchSize,
+        Duration longPolling,
+        int deliveryAttempts,
+        List<Duration> redeliveryDelays,
+        Exponential nodeRedelivery) {
+
+    public static final ClientSettingsPolicy DEFAULT = new ClientSettingsPolicy(
+            ClientListenerFactory.BODY_BYTES_MAX,
+            3,
+            new Exponential(Duration.ofMillis(500), Duration.ofSeconds(4), 2),
+            32,
+            Duration.ofSeconds(20),
+            17,
+            List.of(
+                    Duration.ofSeconds(1),
+                    Duration.ofSeconds(5),
+                    Duration.ofSeconds(10),
+                    Duration.ofSeconds(30),
+                    Duration.ofMinutes(1),
+                    Duration.ofMinutes(2),
+                    Duration.ofMinutes(3),
+                    Duration.ofMinutes(4),
+                    Duration.ofMinutes(5),
+                    Duration.ofMinutes(6),
+                    Duration.ofMinutes(7),
+                    Duration.ofMinutes(8),
+                    Duration.ofMinutes(9),
+                    Duration.ofMinutes(10),
+                    Duration.ofMinutes(20),
+                    Duration.ofMinutes(30),
+                    Duration.ofHours(1),
+                    Duration.ofHours(2)),
+            new Exponential(Duration.ofSeconds(1), Duration.ofHours(2), 2));
+
+    public ClientSettingsPolicy {
+        redeliveryDelays = List.copyOf(redeliveryDelays);
+        if (bodyBytesMax <= 0 || sendAttempts <= 0 || receiveBatchSize <= 0 || deliveryAttempts <= 0) {
+            throw new IllegalArgumentException("sizes and attempts must be positive");
+        }
+        if (longPolling.compareTo(Duration.ofSeconds(1)) < 0 || longPolling.toNanosPart() != 0) {
+            throw new IllegalArgumentException("long polling " + longPolling + " must be whole seconds");
+        }
+        if (redeliveryDelays.isEmpty()) {
+            throw new IllegalArgumentException("push consumers need a redelivery delay");
+        }
+    }
+
+    /** Returns a copy with the retry policy of a specific consumer group. */
+    public ClientSettingsPolicy withRedelivery(int attempts, List<Duration> delays) {
+        Duration first = delays.get(0);
+        Duration last = delays.get(delays.size() - 1);
+        return new ClientSettingsPolicy(
+                bodyBytesMax,
+                sendAttempts,
+                sendBackoff,
+                receiveBatchSize,
+                longPolling,
+                attempts,
+                delays,
+                new Exponential(first, last.compareTo(first) > 0 ? last : first, 2));
+    }
+
+    /** An exponential backoff: {@code min(initial * multiplier^n, max)}. */
+    public record Exponential(Duration initial, Duration max, float multiplier) {}
+}

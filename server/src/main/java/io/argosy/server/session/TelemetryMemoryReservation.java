@@ -1,0 +1,53 @@
+package io.argosy.server.session;
+
+import io.argosy.server.listener.ByteBudget;
+import java.util.stream.Stream;
+
+/** Charges one Telemetry stream, and the topic names that it keeps, to its caller's share of the session memory. */
+final class TelemetryMemoryReservation {
+
+    static final String EXHAUSTED = "this caller has used up its share of the server's session memory: close clients,"
+            + " reduce their topics, or give the server a larger heap";
+
+    private static final int STREAM_BYTES = 1 << 10;
+    private static final int NAME_OVERHEAD_BYTES = 64;
+
+    /** A stream up to this size is accepted even if other callers have filled the pool. */
+    private static final int ORDINARY_BYTES_MAX = 8 << 10;
+
+    private final ByteBudget share;
+
+    // Guarded by this, because any thread can close a stream.
+    private long chargedBytes;
+    private boolean released;
+
+    TelemetryMemoryReservation(ByteBudget share) {
+        this.share = share;
+    }
+
+    /** Raises the charge to the size of a stream with this claim. Returns false if the memory is not available. */
+    synchronized boolean reserve(ClientSessionAuthorizer.AccessClaim claim) {
+        long bytes = STREAM_BYTES
+                + Stream.concat(claim.reads().stream(), claim.writes().stream())
+                        .mapToLong(topic -> NAME_OVERHEAD_BYTES + topic.length())
+                        .sum();
+        long increase = bytes - chargedBytes;
+        if (released || increase <= 0) {
+            return true;
+        }
+        if (!share.take(increase)) {
+            if (bytes > ORDINARY_BYTES_MAX || share.isShareUsedUp()) {
+                return false;
+            }
+            share.forceTake(increase);
+        }
+        chargedBytes = bytes;
+        return true;
+    }
+
+    synchronized void release() {
+        released = true;
+        share.release(chargedBytes);
+        chargedBytes = 0;
+    }
+}

@@ -1,0 +1,659 @@
+package io.argosy.server.session;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.argosy.proto.v2.ClientType;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.FilterType;
+import io.argosy.proto.v2.Resource;
+import io.argosy.proto.v2.Settings;
+import io.argosy.proto.v2.TelemetryCommand;
+import io.argosy.server.listener.ClientConnection;
+import io.argosy.server.session.ClientActivityListener.TopicSubscription;
+import io.argosy.server.session.ClientSettingsNegotiator.Outcome;
+import io.argosy.wire.grpc.ProtobufFieldLimit;
+import io.argosy.wire.name.Namespaces;
+import io.argosy.wire.protocol.ClientHeaders;
+import io.argosy.wire.protocol.RequestNamespaceResolver;
+import io.argosy.wire.protocol.RequestNamespaceResolver.Qualified;
+import io.argosy.wire.protocol.Statuses;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.Status;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Serves the Telemetry streams of RocketMQ gRPC clients: responds to their settings and sends them commands. A closed
+ * stream does not imply that its client has stopped.
+ *
+ * <p>A client opens one stream per address list, so after a replica fails, it can have two streams to this server. A
+ * client reopens a closed stream after one second, so a new stream must not close the old one.
+ *
+ * <p>A stream starts unregistered and gets no commands. It becomes registered when the client's settings are accepted
+ * and authorized, and unregistered again if later settings are denied. A stream that stays unregistered is closed after
+ * 30 s.
+ */
+public final class TelemetryStreamHandler implements ServerCallHandler<ByteString, ByteString>, ProducerStreams {
+
+    private static final int DEPARTED_MAX = 10_000;
+
+    /**
+     * The time after which an unregistered stream is closed. The client then opens a new one, which may be authorized
+     * by then.
+     */
+    static final Duration UNREGISTERED_MAX = Duration.ofSeconds(30);
+
+    /**
+     * The maximum number of streams per client. Beyond that, the client is misbehaving and its oldest stream is closed.
+     */
+    private static final int STREAMS_OF_A_CLIENT_MAX = 8;
+
+    /**
+     * How many times the settings response is resent to a Node.js client with several topics. That client ignores a
+     * response that arrives before it has all its routes, and would then receive nothing for minutes.
+     */
+    private static final int RESEND_COUNT = 5;
+
+    private static final Logger log = LoggerFactory.getLogger(TelemetryStreamHandler.class);
+
+    private final ClientSettingsNegotiator answer;
+    private final ClientActivityListener sightings;
+    private final DelayedActionScheduler later;
+    private final ClientSessionAuthorizer gate;
+    private final Supplier<Namespaces> namespaces;
+    private final ClientRejectionCache refused;
+    private final UnusedAccessKeyDetector accessKeys = new UnusedAccessKeyDetector();
+    /** The registered streams by {@link ClientKey}, newest last. No list is empty. */
+    private final ConcurrentHashMap<String, List<ClientStream>> streams = new ConcurrentHashMap<>();
+
+    /** All open streams, registered or not. */
+    private final Set<ClientStream> open = ConcurrentHashMap.newKeySet();
+
+    /**
+     * The clients that have announced their termination. A Java client that terminates within a second of a stream
+     * failure still opens a new stream, and its {@code close()} blocks until the server ends that stream.
+     */
+    private final Set<String> departed = Collections.synchronizedSet(Collections.newSetFromMap(new LinkedHashMap<>() {
+        @Override
+        protected boolean removeEldestEntry(Map.Entry<String, Boolean> eldest) {
+            return size() > DEPARTED_MAX;
+        }
+    }));
+
+    /** Creates an instance without access control, for name servers. */
+    public TelemetryStreamHandler(ClientSettingsNegotiator answer, DelayedActionScheduler later) {
+        this(
+                answer,
+                ClientActivityListener.IGNORED,
+                ClientSessionAuthorizer.OPEN,
+                () -> Namespaces.NONE,
+                new ClientRejectionCache(ClientRejectionCache.PeerNotifier.NONE, later),
+                later);
+    }
+
+    /** @param namespaces supplies the isolated namespaces; called on any thread */
+    public TelemetryStreamHandler(
+            ClientSettingsNegotiator answer,
+            ClientActivityListener sightings,
+            ClientSessionAuthorizer gate,
+            Supplier<Namespaces> namespaces,
+            ClientRejectionCache refused,
+            DelayedActionScheduler later) {
+        this.answer = answer;
+        this.sightings = sightings;
+        this.gate = gate;
+        this.namespaces = namespaces;
+        this.refused = refused;
+        this.later = later;
+    }
+
+    /** The result of offering a command to a client. */
+    public enum OfferResult {
+        SENT,
+        /** The client has not read earlier commands yet. The caller can retry later. */
+        BUSY,
+        /** The client has no usable stream to this server. */
+        GONE
+    }
+
+    @Override
+    public Set<String> topics() {
+        return streams.values().stream()
+                .flatMap(List::stream)
+                .flatMap(stream -> stream.claim.stream())
+                .map(ClientSessionAuthorizer.AccessClaim::writes)
+                .distinct()
+                .flatMap(List::stream)
+                .collect(Collectors.toSet());
+    }
+
+    @Override
+    public Map<String, Set<String>> usersByTopic() {
+        Map<String, Set<String>> users = new HashMap<>();
+        streams.forEach((client, all) -> all.stream()
+                .flatMap(stream -> stream.claim.stream())
+                .flatMap(said -> said.writes().stream())
+                .forEach(topic ->
+                        users.computeIfAbsent(topic, first -> new HashSet<>()).add(ClientKey.user(client))));
+        return users;
+    }
+
+    @Override
+    public List<String> producersOf(String topic) {
+        return streams.entrySet().stream()
+                .filter(client -> client.getValue().stream()
+                        .anyMatch(stream -> stream.claim
+                                .filter(said -> said.writes().contains(topic))
+                                .isPresent()))
+                .map(Map.Entry::getKey)
+                .sorted()
+                .toList();
+    }
+
+    @Override
+    public OfferResult offer(
+            String client, String user, TelemetryCommand command, ClientSessionAuthorizer.AccessClaim needs) {
+        return newest(client)
+                .filter(stream -> stream.may(needs))
+                .map(stream -> stream.offer(command))
+                .orElse(OfferResult.GONE);
+    }
+
+    /** Returns the client's newest stream that is still authorized. */
+    private Optional<ClientStream> newest(String client) {
+        List<ClientStream> counted = streams.getOrDefault(client, List.of());
+        for (int i = counted.size() - 1; i >= 0; i--) {
+            if (counted.get(i).checkAuthorized()) {
+                return Optional.of(counted.get(i));
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** Authorizes a claim made outside a Telemetry stream. Returns the error to send, if any. */
+    public Optional<io.argosy.proto.v2.Status> problem(
+            ClientHeaders headers, ClientConnection connection, ClientSessionAuthorizer.AccessClaim claim) {
+        return gate.problem(headers, connection, claim).or(() -> connectionProblem(headers, connection));
+    }
+
+    /** Checks the user's connection quota, except for forwarded calls, whose connection carries many users' calls. */
+    private Optional<io.argosy.proto.v2.Status> connectionProblem(ClientHeaders headers, ClientConnection connection) {
+        return headers.forwarded() ? Optional.empty() : gate.connectionProblem(headers, connection);
+    }
+
+    /**
+     * Authorizes a route lookup. If the client's settings were recently rejected, returns that error, because many
+     * clients report only route errors to their application.
+     */
+    public Optional<io.argosy.proto.v2.Status> routeProblem(
+            ClientHeaders headers, ClientConnection connection, String topic) {
+        return refused.why(key(headers))
+                .or(() -> gate.routeProblem(headers, connection, topic))
+                .or(() -> connectionProblem(headers, connection));
+    }
+
+    private static List<TopicSubscription> subscriptions(Settings sent) {
+        return sent.getSubscription().getSubscriptionsList().stream()
+                .map(entry -> new TopicSubscription(
+                        entry.getTopic().getName(),
+                        entry.getExpression().getType() == FilterType.SQL,
+                        entry.getExpression().getExpression()))
+                .toList();
+    }
+
+    private String key(ClientHeaders headers) {
+        return ClientKey.of(gate.identify(headers), headers.clientId());
+    }
+
+    /** Records client activity outside a Telemetry stream, such as a heartbeat. */
+    public void seen(ClientHeaders headers, ClientKind kind, String group) {
+        sightings.seen(key(headers), kind, group);
+    }
+
+    /**
+     * Records a client's termination. The next stream that the client opens is closed right after the settings
+     * response.
+     */
+    public void gone(ClientHeaders headers) {
+        String client = key(headers);
+        departed.add(client);
+        sightings.gone(client);
+    }
+
+    /** Closes all streams during shutdown, so that clients reconnect to another server. */
+    public void completeAll() {
+        open.forEach(stream -> stream.close(Status.OK));
+    }
+
+    /**
+     * Closes the streams whose qualified names have changed with the namespace configuration. The clients then resend
+     * their settings.
+     */
+    public void endRenamed() {
+        open.stream().filter(ClientStream::isRenamed).forEach(stream -> stream.close(Status.OK));
+    }
+
+    /** Returns the number of clients with a registered stream. */
+    public int size() {
+        return streams.size();
+    }
+
+    @Override
+    public ServerCall.Listener<ByteString> startCall(ServerCall<ByteString, ByteString> call, Metadata metadata) {
+        ClientHeaders headers = ClientHeaders.of(metadata);
+        ClientStream stream = new ClientStream(call, headers);
+        call.sendHeaders(new Metadata());
+        Optional<io.argosy.proto.v2.Status> idProblem = headers.idProblem();
+        if (idProblem.isPresent()) {
+            stream.reject(idProblem.get());
+            return new ServerCall.Listener<>() {};
+        }
+        if (gate.isUnauthenticated(headers)) {
+            stream.connection.keepSmall();
+        } else {
+            String user = gate.identify(headers).user();
+            if (user.isEmpty()) {
+                stream.connection.expectPromptMessages();
+            } else {
+                stream.connection.chargeTo(user);
+            }
+            if (!stream.chargeTo(user)) {
+                return new ServerCall.Listener<>() {};
+            }
+        }
+        if (gate.ignoresKeys() && accessKeys.shouldWarn(headers.clientId(), metadata)) {
+            log.warn(
+                    "a client sends an access key, which protects nothing: access control is off, and every client that"
+                            + " reaches this port may do everything clientId={}",
+                    headers.clientId());
+        }
+        open.add(stream);
+        later.run(UNREGISTERED_MAX, stream::endIfUnregistered);
+        call.request(1);
+        return stream;
+    }
+
+    /** Restores the client's original, unqualified topic and group names in the response. */
+    private static Settings withNamesOf(Settings told, Settings answer) {
+        Settings.Builder named = answer.toBuilder();
+        if (told.hasSubscription()) {
+            named.getSubscriptionBuilder()
+                    .setGroup(told.getSubscription().getGroup())
+                    .clearSubscriptions()
+                    .addAllSubscriptions(told.getSubscription().getSubscriptionsList());
+        } else {
+            named.getPublishingBuilder()
+                    .clearTopics()
+                    .addAllTopics(told.getPublishing().getTopicsList());
+        }
+        return named.build();
+    }
+
+    private static int topics(Settings settings) {
+        return settings.getSubscription().getSubscriptionsCount()
+                + settings.getPublishing().getTopicsCount();
+    }
+
+    private void register(String client, ClientStream stream) {
+        List<ClientStream> all = streams.merge(client, List.of(stream), (before, added) -> {
+            List<ClientStream> both = new ArrayList<>(before);
+            both.addAll(added);
+            return List.copyOf(both);
+        });
+        if (all.size() > STREAMS_OF_A_CLIENT_MAX) {
+            all.get(0).close(Status.OK);
+        }
+    }
+
+    private void unregister(String client, ClientStream stream) {
+        streams.computeIfPresent(client, (key, all) -> {
+            List<ClientStream> left =
+                    all.stream().filter(each -> each != stream).toList();
+            return left.isEmpty() ? null : left;
+        });
+    }
+
+    private final class ClientStream extends ServerCall.Listener<ByteString> {
+
+        private final ServerCall<ByteString, ByteString> call;
+        private final ClientHeaders headers;
+        private final ClientConnection connection;
+        // Guarded by this, as are all writes to the call, because commands and responses come from different threads.
+        private boolean closed;
+        /** The client key under which this stream is registered, or empty if it is unregistered. */
+        private String registeredAs = "";
+
+        private boolean readWhenReady;
+        /** The access that the client declared, or empty until its settings are accepted. */
+        private volatile Optional<ClientSessionAuthorizer.AccessClaim> claim = Optional.empty();
+        /**
+         * The namespace that the client declared. {@code apart} is the isolated namespace that it resolved to at the
+         * time.
+         */
+        private volatile String namespace = "";
+
+        private volatile String apart = "";
+        /** Whether the settings response has been resent already. The client waits for it only once. */
+        private boolean resent;
+        /**
+         * The stream's memory reservation. Empty for a stream on probation, and for a remoting client, whose heartbeats
+         * are charged instead.
+         */
+        private volatile Optional<TelemetryMemoryReservation> memory = Optional.empty();
+
+        ClientStream(ServerCall<ByteString, ByteString> call, ClientHeaders headers) {
+            this.call = call;
+            this.headers = headers;
+            this.connection = ClientConnection.of(call);
+        }
+
+        /** Returns false if the stream was closed because the caller has no session memory left. */
+        boolean chargeTo(String user) {
+            if (connection.isGrpc()) {
+                memory = Optional.of(new TelemetryMemoryReservation(
+                        connection.shareOf(connection.limits().sessions(), user)));
+            }
+            return reserve(ClientSessionAuthorizer.AccessClaim.ofGroup(""));
+        }
+
+        private boolean reserve(ClientSessionAuthorizer.AccessClaim said) {
+            boolean fits = memory.map(charged -> charged.reserve(said)).orElse(true);
+            if (!fits) {
+                close(Status.RESOURCE_EXHAUSTED.withDescription(TelemetryMemoryReservation.EXHAUSTED));
+            }
+            return fits;
+        }
+
+        @Override
+        public void onMessage(ByteString message) {
+            if (ProtobufFieldLimit.isExceeded(TelemetryCommand.getDescriptor(), message)) {
+                close(Status.INVALID_ARGUMENT.withDescription(ProtobufFieldLimit.EXCEEDED));
+                return;
+            }
+            try {
+                received(TelemetryCommand.parseFrom(message));
+            } catch (InvalidProtocolBufferException e) {
+                close(Status.INVALID_ARGUMENT.withDescription("not a telemetry command"));
+                return;
+            }
+            readOn();
+        }
+
+        @Override
+        public void onReady() {
+            synchronized (this) {
+                if (!readWhenReady || closed) {
+                    return;
+                }
+                readWhenReady = false;
+            }
+            call.request(1);
+        }
+
+        @Override
+        public void onHalfClose() {
+            close(Status.OK);
+        }
+
+        @Override
+        public void onCancel() {
+            synchronized (this) {
+                closed = true;
+            }
+            gone();
+        }
+
+        private void gone() {
+            open.remove(this);
+            memory.ifPresent(TelemetryMemoryReservation::release);
+            claim = Optional.empty(); // Release the claim, because a timer can keep this stream reachable for another
+            // 30 s.
+            registerAs("");
+        }
+
+        /** Registers this stream under a client key, or unregisters it if the key is empty. */
+        private void registerAs(String client) {
+            String before;
+            synchronized (this) {
+                String now = closed ? "" : client;
+                before = registeredAs;
+                if (now.equals(before)) {
+                    return;
+                }
+                registeredAs = now;
+            }
+            if (!before.isEmpty()) {
+                unregister(before, this);
+            }
+            if (!client.isEmpty()) {
+                register(client, this);
+                boolean late;
+                synchronized (this) {
+                    late = closed;
+                }
+                if (late) { // The stream was closed concurrently.
+                    unregister(client, this);
+                }
+            }
+        }
+
+        void endIfUnregistered() {
+            boolean counted;
+            synchronized (this) {
+                counted = !registeredAs.isEmpty();
+            }
+            if (!counted) {
+                close(Status.OK);
+            }
+        }
+
+        private void received(TelemetryCommand command) {
+            switch (command.getCommandCase()) {
+                case SETTINGS -> settings(command.getSettings());
+                case THREAD_STACK_TRACE,
+                        VERIFY_MESSAGE_RESULT,
+                        RECOVER_ORPHANED_TRANSACTION_COMMAND,
+                        PRINT_THREAD_STACK_TRACE_COMMAND,
+                        VERIFY_MESSAGE_COMMAND,
+                        RECONNECT_ENDPOINTS_COMMAND,
+                        NOTIFY_UNSUBSCRIBE_LITE_COMMAND,
+                        COMMAND_NOT_SET ->
+                    log.debug(
+                            "telemetry command ignored clientId={} command={}",
+                            headers.clientId(),
+                            command.getCommandCase());
+            }
+        }
+
+        boolean isRenamed() {
+            return claim.isPresent() && !namespaces.get().isolated(namespace).equals(apart);
+        }
+
+        private void settings(Settings told) {
+            Qualified<Settings> named = RequestNamespaceResolver.in(told, headers.namespace(), namespaces.get());
+            if (named.mixed()) {
+                reject(Qualified.MIXED_NAMESPACES);
+                return;
+            }
+            Settings sent = named.request();
+            namespace = RequestNamespaceResolver.namespace(told, headers.namespace());
+            apart = named.isolated();
+            Outcome outcome = answer.answer(sent, headers);
+            if (outcome instanceof Outcome.Accepted accepted) {
+                TelemetryCommand answered = TelemetryCommand.newBuilder()
+                        .setStatus(Statuses.OK)
+                        .setSettings(withNamesOf(told, accepted.settings()))
+                        .build();
+                ClientSessionAuthorizer.AccessClaim said = ClientSessionAuthorizer.AccessClaim.of(sent);
+                Optional<io.argosy.proto.v2.Status> problem =
+                        gate.problem(headers, connection, said).or(() -> gate.connectionProblem(headers, connection));
+                if (problem.isPresent()) {
+                    reject(problem.get(), sent.getClientType(), answered);
+                } else if (reserve(said)) {
+                    admit(said, sent, answered);
+                }
+            } else if (outcome instanceof Outcome.Rejected wrong) {
+                reject(wrong.status());
+            } else if (outcome instanceof Outcome.Malformed malformed) {
+                close(Status.INVALID_ARGUMENT.withDescription(malformed.reason()));
+            } else {
+                throw new AssertionError(outcome);
+            }
+        }
+
+        private void admit(ClientSessionAuthorizer.AccessClaim said, Settings sent, TelemetryCommand answered) {
+            claim = Optional.of(said);
+            String client = key(headers);
+            refused.forget(client);
+            boolean late = departed.remove(client);
+            // endRenamed() may have skipped this stream if it ran before the claim was set.
+            boolean renamed = isRenamed();
+            if (!late && !renamed) {
+                sightings.seen(
+                        client,
+                        ClientKind.ofNumber(sent.getClientTypeValue()).orElseThrow(),
+                        sent.getSubscription().getGroup().getName());
+                sightings.subscribed(client, subscriptions(sent));
+                sightings.publishes(
+                        client,
+                        sent.getPublishing().getTopicsList().stream()
+                                .map(Resource::getName)
+                                .toList());
+                sightings.described(client, ClientLibraryInfo.of(headers, call.getAttributes(), namespace));
+                registerAs(client);
+            }
+            write(answered);
+            if (late || renamed) {
+                close(Status.OK);
+            } else if (headers.node() && !resent && topics(sent) > 1) {
+                resent = true;
+                resend(answered, RESEND_COUNT);
+            }
+        }
+
+        /**
+         * Rejects a client that lacks a permission or exceeds its connection quota. Each client type needs a different
+         * response for the error to reach the application.
+         */
+        private void reject(io.argosy.proto.v2.Status why, ClientType type, TelemetryCommand answered) {
+            claim = Optional.empty();
+            registerAs("");
+            if (headers.node()) {
+                // This status fails the client's startup. If the stream were closed, the client would reopen it
+                // forever, even after shutdown.
+                write(TelemetryCommand.newBuilder().setStatus(why).build());
+            } else if (type != ClientType.PUSH_CONSUMER || headers.python()) {
+                // The client's next call returns the error. A Python client would otherwise wait for its settings
+                // forever.
+                write(answered);
+            } else {
+                // A push consumer's application makes no calls. The client retries its startup and gets the error from
+                // the route lookup.
+                refused.add(key(headers), why, () -> {
+                    write(TelemetryCommand.newBuilder().setStatus(why).build());
+                    // RocketMQ gRPC clients log the gRPC status, but not the status in the command.
+                    close(grpcStatus(why.getCode()).withDescription(why.getMessage()));
+                });
+            }
+            later.run(UNREGISTERED_MAX, this::endIfUnregistered);
+        }
+
+        private static Status grpcStatus(Code code) {
+            return switch (code) {
+                case FORBIDDEN -> Status.PERMISSION_DENIED;
+                case TOO_MANY_REQUESTS -> Status.RESOURCE_EXHAUSTED;
+                default -> Status.UNAUTHENTICATED;
+            };
+        }
+
+        boolean may(ClientSessionAuthorizer.AccessClaim needs) {
+            return gate.problem(headers, connection, needs).isEmpty();
+        }
+
+        /**
+         * Returns whether the stream is still authorized, and closes it if not. The client's next stream is authorized
+         * from scratch.
+         */
+        private boolean checkAuthorized() {
+            boolean may = claim.filter(this::may).isPresent();
+            if (!may) {
+                close(Status.OK);
+            }
+            return may;
+        }
+
+        private void resend(TelemetryCommand told, int times) {
+            later.run(Duration.ofSeconds(1), () -> {
+                if (write(told) && times > 1) {
+                    resend(told, times - 1);
+                }
+            });
+        }
+
+        /**
+         * Requests the next message once the client has read the previous responses, so that responses cannot pile up.
+         */
+        private void readOn() {
+            synchronized (this) {
+                if (closed) {
+                    return;
+                }
+                if (!call.isReady()) {
+                    readWhenReady = true;
+                    // The call may have become ready before the flag was set.
+                    if (!call.isReady()) {
+                        return;
+                    }
+                    readWhenReady = false;
+                }
+            }
+            call.request(1);
+        }
+
+        synchronized boolean write(TelemetryCommand command) {
+            if (closed) {
+                return false;
+            }
+            call.sendMessage(command.toByteString());
+            return true;
+        }
+
+        synchronized OfferResult offer(TelemetryCommand command) {
+            if (!closed && !call.isReady()) {
+                return OfferResult.BUSY;
+            }
+            return write(command) ? OfferResult.SENT : OfferResult.GONE;
+        }
+
+        void reject(io.argosy.proto.v2.Status status) {
+            write(TelemetryCommand.newBuilder().setStatus(status).build());
+            close(Status.OK);
+        }
+
+        void close(Status status) {
+            synchronized (this) {
+                if (closed) {
+                    return;
+                }
+                closed = true;
+                call.close(status, new Metadata());
+            }
+            gone();
+        }
+    }
+}

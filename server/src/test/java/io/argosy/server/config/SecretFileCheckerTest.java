@@ -1,0 +1,62 @@
+package io.argosy.server.config;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class SecretFileCheckerTest {
+
+    @TempDir
+    private Path folder;
+
+    private SecretFileChecker file(String text) throws Exception {
+        return new SecretFileChecker(Files.writeString(folder.resolve("cluster.secret"), text), Map.of());
+    }
+
+    private void allow(String file, String folder) throws Exception {
+        Files.setPosixFilePermissions(this.folder.resolve("cluster.secret"), PosixFilePermissions.fromString(file));
+        Files.setPosixFilePermissions(this.folder, PosixFilePermissions.fromString(folder));
+    }
+
+    @Test
+    void aFileThatAllUsersCanReadIsAMistake() throws Exception {
+        SecretFileChecker secret = file("0123456789abcdef");
+
+        allow("rw-r--r--", "rwxr-xr-x");
+        assertThat(secret.openToAll())
+                .hasValueSatisfying(text -> assertThat(text).contains("chmod o= " + secret.file()));
+        assertThat(new SecretFileChecker(secret.file(), Map.of("KUBERNETES_SERVICE_HOST", "10.0.0.1")).mistake())
+                .as("in a container")
+                .isEmpty();
+
+        allow("rw-r-----", "rwxr-xr-x");
+        assertThat(secret.openToAll()).isEmpty();
+        allow("rw-r--r--", "rwx------");
+        assertThat(secret.openToAll()).as("others cannot reach it").isEmpty();
+    }
+
+    @Test
+    void aByteOrderMarkIsNamed() throws Exception {
+        assertThat(file("\uFEFFb7ad6b7169203331").warning())
+                .hasValueSatisfying(text -> assertThat(text).contains("byte order mark"));
+    }
+
+    @Test
+    void aSecretThatRepeatsItselfIsWeak() throws Exception {
+        for (String weak : new String[] {"aaaaaaaaaaaaaaaa\n", "secretsecretsecretsecret", "f".repeat(64)}) {
+            assertThat(file(weak).warning()).as(weak).isPresent();
+        }
+        for (String good : new String[] {
+            "b7ad6b7169203331",
+            "b7ad6b71692033310af7651916cd43dd8448eb211c80319cb7ad6b7169203331\n",
+            "x9!Kd-pQ2#vLm7+Rt"
+        }) {
+            assertThat(file(good).warning()).as(good).isEmpty();
+        }
+    }
+}

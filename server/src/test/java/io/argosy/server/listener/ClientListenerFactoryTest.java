@@ -1,0 +1,248 @@
+package io.argosy.server.listener;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.argosy.proto.v1.ClusterGrpc;
+import io.argosy.proto.v1.DescribeClusterRequest;
+import io.argosy.proto.v1.DescribeClusterResponse;
+import io.argosy.proto.v1.GroupView;
+import io.argosy.wire.tls.SelfSignedCertificate;
+import io.grpc.ManagedChannel;
+import io.grpc.Server;
+import io.grpc.StatusRuntimeException;
+import io.grpc.netty.shaded.io.grpc.netty.GrpcSslContexts;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.grpc.netty.shaded.io.netty.handler.ssl.util.InsecureTrustManagerFactory;
+import io.grpc.stub.StreamObserver;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.nio.channels.SocketChannel;
+import java.nio.charset.StandardCharsets;
+import java.security.SecureRandom;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+final class ClientListenerFactoryTest {
+
+    private Server server;
+
+    @BeforeEach
+    void start() throws Exception {
+        ClientPortTls tls = ClientPortTls.of(SelfSignedCertificate.create("argosy", Instant.now(), new SecureRandom()));
+        server = ClientListenerFactory.builder(
+                        new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                        tls,
+                        ClientLimits.ofProcess(1 << 10))
+                .addService(new OneGroup())
+                .build()
+                .start();
+    }
+
+    @AfterEach
+    void stop() throws Exception {
+        assertThat(server.shutdownNow().awaitTermination(60, TimeUnit.SECONDS)).isTrue();
+    }
+
+    @Test
+    void plaintextAndTlsClientsShareOnePort() throws Exception {
+        assertThat(groupSeenBy(channel().usePlaintext())).isEqualTo("g1");
+        assertThat(groupSeenBy(channel()
+                        .sslContext(GrpcSslContexts.forClient()
+                                .trustManager(InsecureTrustManagerFactory.INSTANCE)
+                                .build())))
+                .isEqualTo("g1");
+    }
+
+    @Test
+    void clientThatTrustsTheCertificateMayCheckIt() throws Exception {
+        SelfSignedCertificate certificate = SelfSignedCertificate.create("argosy", Instant.now(), new SecureRandom());
+        Server checked = ClientListenerFactory.builder(
+                        new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                        ClientPortTls.of(certificate),
+                        ClientLimits.ofProcess(1 << 10))
+                .addService(new OneGroup())
+                .build()
+                .start();
+        try {
+            assertThat(groupSeenBy(NettyChannelBuilder.forAddress("localhost", checked.getPort())
+                            .sslContext(GrpcSslContexts.forClient()
+                                    .trustManager(certificate.certificate())
+                                    .build())))
+                    .isEqualTo("g1");
+        } finally {
+            assertThat(checked.shutdownNow().awaitTermination(60, TimeUnit.SECONDS))
+                    .isTrue();
+        }
+    }
+
+    @Test
+    void garbageClosesItsOwnConnectionOnly() throws Exception {
+        byte[] noise = new byte[4096];
+        new Random(7).nextBytes(noise);
+        noise[0] = 'x';
+        byte[] brokenTls = noise.clone();
+        brokenTls[0] = 0x16;
+        byte[] http1 = "GET / HTTP/1.1\r\nHost: a\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
+
+        for (byte[] garbage : new byte[][] {noise, brokenTls, http1}) {
+            try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), server.getPort())) {
+                socket.setSoTimeout(60_000);
+                socket.getOutputStream().write(garbage);
+                drain(socket.getInputStream());
+            }
+        }
+
+        assertThat(groupSeenBy(channel().usePlaintext())).isEqualTo("g1");
+    }
+
+    @Test
+    void connectionsThatComeAllAtOnceLeaveRoomForLaterOnes() throws Exception {
+        Server small = ClientListenerFactory.builder(
+                        new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                        ClientPortTls.of(SelfSignedCertificate.create("argosy", Instant.now(), new SecureRandom())),
+                        ClientLimits.of(16 << 20, 16 << 20, 20))
+                .addService(new OneGroup())
+                .build()
+                .start();
+        List<SocketChannel> burst = new ArrayList<>();
+        try {
+            for (int i = 0; i < 500; i++) {
+                burst.add(SocketChannel.open(new InetSocketAddress(InetAddress.getLoopbackAddress(), small.getPort())));
+                burst.get(i).configureBlocking(false);
+            }
+            // Those that may stay say nothing and hear nothing; the others are closed, some after three seconds.
+            await().until(() ->
+                    burst.stream().filter(ClientListenerFactoryTest::isOpen).count() == 20);
+
+            for (SocketChannel connection : burst) {
+                connection.close();
+            }
+            await().atMost(60, TimeUnit.SECONDS)
+                    .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
+                    .until(() -> groupSeenBy(NettyChannelBuilder.forAddress("127.0.0.1", small.getPort())
+                                    .usePlaintext())
+                            .equals("g1"));
+        } finally {
+            for (SocketChannel connection : burst) {
+                connection.close();
+            }
+            assertThat(small.shutdownNow().awaitTermination(60, TimeUnit.SECONDS))
+                    .isTrue();
+        }
+    }
+
+    @Test
+    void anAddressHasSoManyConnectionsAndIsToldWhyThereAreNoMore() throws Exception {
+        ClientLimits limits = ClientLimits.ofProcess(1 << 10, 1);
+        Server few = ClientListenerFactory.builder(
+                        new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                        ClientPortTls.of(SelfSignedCertificate.create("argosy", Instant.now(), new SecureRandom())),
+                        limits)
+                .addService(new OneGroup())
+                .build()
+                .start();
+        try {
+            try (SocketChannel first =
+                    SocketChannel.open(new InetSocketAddress(InetAddress.getLoopbackAddress(), few.getPort()))) {
+                assertThat(first.isConnected()).isTrue();
+                // Another thread could otherwise count a later connection first, and reject this one.
+                await().until(() -> limits.connections().checkedCount() == 1);
+                await().untilAsserted(() -> assertThatThrownBy(
+                                () -> groupSeenBy(NettyChannelBuilder.forAddress("127.0.0.1", few.getPort())
+                                        .usePlaintext()))
+                        .hasMessageContaining("at most 1 connections from one address"));
+            }
+            await().ignoreExceptionsInstanceOf(StatusRuntimeException.class)
+                    .until(() -> groupSeenBy(NettyChannelBuilder.forAddress("127.0.0.1", few.getPort())
+                                    .usePlaintext())
+                            .equals("g1"));
+        } finally {
+            assertThat(few.shutdownNow().awaitTermination(60, TimeUnit.SECONDS)).isTrue();
+        }
+    }
+
+    /** The port accepts no faster than it checks: one that is not counted slows those after it. */
+    @Test
+    void refusedConnectionsCountAsChecked() throws Exception {
+        ClientLimits limits = ClientLimits.ofProcess(1 << 10, 1);
+        Server few = ClientListenerFactory.builder(
+                        new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                        ClientPortTls.of(SelfSignedCertificate.create("argosy", Instant.now(), new SecureRandom())),
+                        limits)
+                .build()
+                .start();
+        List<SocketChannel> connections = new ArrayList<>();
+        try {
+            for (int i = 0; i < 20; i++) {
+                connections.add(
+                        SocketChannel.open(new InetSocketAddress(InetAddress.getLoopbackAddress(), few.getPort())));
+            }
+            await().until(() -> limits.connections().checkedCount() == 20);
+        } finally {
+            for (SocketChannel connection : connections) {
+                connection.close();
+            }
+            assertThat(few.shutdownNow().awaitTermination(60, TimeUnit.SECONDS)).isTrue();
+        }
+    }
+
+    private static boolean isOpen(SocketChannel connection) {
+        try {
+            return connection.read(ByteBuffer.allocate(100)) >= 0;
+        } catch (IOException e) {
+            return false; // A reset.
+        }
+    }
+
+    /** Returns when the server has closed the connection, orderly or not. */
+    private static void drain(InputStream in) throws Exception {
+        try {
+            in.readAllBytes();
+        } catch (java.net.SocketTimeoutException e) {
+            throw e;
+        } catch (java.net.SocketException e) {
+            // A reset: closed while our bytes were still unread.
+            assertThat(e).hasMessageContaining("reset");
+        }
+    }
+
+    private NettyChannelBuilder channel() {
+        return NettyChannelBuilder.forAddress("127.0.0.1", server.getPort());
+    }
+
+    private static String groupSeenBy(NettyChannelBuilder builder) throws Exception {
+        ManagedChannel channel = builder.build();
+        try {
+            return ClusterGrpc.newBlockingStub(channel)
+                    .withDeadlineAfter(60, TimeUnit.SECONDS)
+                    .describeCluster(DescribeClusterRequest.getDefaultInstance())
+                    .getGroups(0)
+                    .getName();
+        } finally {
+            assertThat(channel.shutdownNow().awaitTermination(60, TimeUnit.SECONDS))
+                    .isTrue();
+        }
+    }
+
+    private static final class OneGroup extends ClusterGrpc.ClusterImplBase {
+        @Override
+        public void describeCluster(DescribeClusterRequest request, StreamObserver<DescribeClusterResponse> answer) {
+            answer.onNext(DescribeClusterResponse.newBuilder()
+                    .addGroups(GroupView.newBuilder().setName("g1"))
+                    .build());
+            answer.onCompleted();
+        }
+    }
+}

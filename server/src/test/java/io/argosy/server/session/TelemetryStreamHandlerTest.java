@@ -1,0 +1,621 @@
+package io.argosy.server.session;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.google.protobuf.Duration;
+import io.argosy.proto.v2.ClientType;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.FilterExpression;
+import io.argosy.proto.v2.MessagingServiceGrpc;
+import io.argosy.proto.v2.PrintThreadStackTraceCommand;
+import io.argosy.proto.v2.Publishing;
+import io.argosy.proto.v2.Resource;
+import io.argosy.proto.v2.RetryPolicy;
+import io.argosy.proto.v2.Settings;
+import io.argosy.proto.v2.Subscription;
+import io.argosy.proto.v2.SubscriptionEntry;
+import io.argosy.proto.v2.TelemetryCommand;
+import io.argosy.server.listener.ByteBudget;
+import io.argosy.server.listener.ClientConnection;
+import io.argosy.server.listener.ClientLimits;
+import io.argosy.server.listener.ClientListenerFactory;
+import io.argosy.server.listener.ClientPortTls;
+import io.argosy.server.rocketmq.ClientGrpcServiceFactory;
+import io.argosy.server.rocketmq.HeaderAuthResult;
+import io.argosy.wire.access.AuthenticationResult;
+import io.argosy.wire.name.Namespaces;
+import io.argosy.wire.protocol.ClientHeaders;
+import io.argosy.wire.protocol.Statuses;
+import io.argosy.wire.tls.SelfSignedCertificate;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.Server;
+import io.grpc.Status;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.security.SecureRandom;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+final class TelemetryStreamHandlerTest {
+
+    private static final Settings PRODUCER = Settings.newBuilder()
+            .setClientType(ClientType.PRODUCER)
+            .setPublishing(
+                    Publishing.newBuilder().addTopics(Resource.newBuilder().setName("t")))
+            .build();
+    private static final Settings CONSUMER = Settings.newBuilder()
+            .setClientType(ClientType.PUSH_CONSUMER)
+            .setSubscription(
+                    Subscription.newBuilder().setGroup(Resource.newBuilder().setName("g")))
+            .build();
+
+    private final AtomicReference<Namespaces> namespaces = new AtomicReference<>(Namespaces.NONE);
+    /** From the second time that they are asked for. */
+    private volatile Namespaces nextNamespaces = Namespaces.NONE;
+
+    private final Queue<Runnable> aSecondLater = new ConcurrentLinkedQueue<>();
+    private final Queue<Runnable> muchLater = new ConcurrentLinkedQueue<>();
+    private final DelayedActionScheduler later =
+            (delay, action) -> (delay.toSeconds() == 1 ? aSecondLater : muchLater).add(action);
+    private final Gate gate = new Gate();
+    /** Whom the other servers were told of. */
+    private final List<String> toldOthers = new CopyOnWriteArrayList<>();
+
+    private final ClientRejectionCache refused = new ClientRejectionCache(
+            (client, why, told) -> {
+                toldOthers.add(client);
+                told.run();
+            },
+            later);
+    private final TelemetryStreamHandler streams = new TelemetryStreamHandler(
+            new ClientSettingsNegotiator(ClientSettingsPolicy.DEFAULT),
+            ClientActivityListener.IGNORED,
+            gate,
+            () -> namespaces.getAndSet(nextNamespaces),
+            refused,
+            later);
+    private final ClientLimits limits = ClientLimits.ofProcess(1 << 10);
+    private Server server;
+    private ManagedChannel channel;
+
+    @BeforeEach
+    void start() throws Exception {
+        server = ClientListenerFactory.builder(
+                        new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                        ClientPortTls.of(SelfSignedCertificate.create("argosy", Instant.now(), new SecureRandom())),
+                        limits)
+                .addService(new ClientGrpcServiceFactory(
+                                headers -> HeaderAuthResult.OPEN,
+                                () -> Namespaces.NONE,
+                                InstantSource.system(),
+                                System::nanoTime)
+                        .messagingService(call -> {}, streams))
+                .build()
+                .start();
+        channel = NettyChannelBuilder.forAddress("127.0.0.1", server.getPort())
+                .usePlaintext()
+                .build();
+    }
+
+    @AfterEach
+    void stop() throws Exception {
+        channel.shutdownNow();
+        assertThat(server.shutdownNow().awaitTermination(60, TimeUnit.SECONDS)).isTrue();
+    }
+
+    /** Users are whom they say they are. */
+    private static final class Gate implements ClientSessionAuthorizer {
+
+        private final Set<String> refused = ConcurrentHashMap.newKeySet();
+        /** What is asked for beside the settings. */
+        private final Set<AccessClaim> refusedClaims = ConcurrentHashMap.newKeySet();
+
+        @Override
+        public AuthenticationResult identify(ClientHeaders headers) {
+            return new AuthenticationResult(headers.authorization(), "");
+        }
+
+        @Override
+        public Optional<io.argosy.proto.v2.Status> problem(
+                ClientHeaders headers, ClientConnection connection, AccessClaim claim) {
+            return refused.contains(headers.authorization()) || refusedClaims.contains(claim)
+                    ? Optional.of(Statuses.of(Code.FORBIDDEN, "no right to " + claim.group()))
+                    : Optional.empty();
+        }
+
+        @Override
+        public Optional<io.argosy.proto.v2.Status> routeProblem(
+                ClientHeaders headers, ClientConnection connection, String topic) {
+            return Optional.empty();
+        }
+
+        @Override
+        public Optional<io.argosy.proto.v2.Status> connectionProblem(
+                ClientHeaders headers, ClientConnection connection) {
+            return Optional.empty();
+        }
+
+        @Override
+        public boolean ignoresKeys() {
+            return false;
+        }
+    }
+
+    /** One stream of a client. */
+    private final class Conversation extends ClientCall.Listener<TelemetryCommand> {
+        private final ClientCall<TelemetryCommand, TelemetryCommand> call;
+        private final List<TelemetryCommand> received = new CopyOnWriteArrayList<>();
+        private final CompletableFuture<Status> end = new CompletableFuture<>();
+
+        Conversation(String clientId) {
+            this(channel, clientId);
+        }
+
+        Conversation(ManagedChannel channel, String clientId) {
+            this(channel, clientId, "", "JAVA");
+        }
+
+        Conversation(ManagedChannel channel, String clientId, String user, String language) {
+            call = channel.newCall(MessagingServiceGrpc.getTelemetryMethod(), CallOptions.DEFAULT);
+            Metadata headers = new Metadata();
+            if (!clientId.isEmpty()) {
+                headers.put(Metadata.Key.of("x-mq-client-id", Metadata.ASCII_STRING_MARSHALLER), clientId);
+            }
+            headers.put(Metadata.Key.of("x-mq-language", Metadata.ASCII_STRING_MARSHALLER), language);
+            if (!user.isEmpty()) {
+                headers.put(Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER), user);
+            }
+            call.start(this, headers);
+            call.request(Integer.MAX_VALUE);
+        }
+
+        Conversation say(Settings settings) {
+            call.sendMessage(TelemetryCommand.newBuilder().setSettings(settings).build());
+            return this;
+        }
+
+        TelemetryCommand answer(int number) {
+            await().until(() -> received.size() > number);
+            return received.get(number);
+        }
+
+        @Override
+        public void onMessage(TelemetryCommand command) {
+            received.add(command);
+        }
+
+        @Override
+        public void onClose(Status status, Metadata trailers) {
+            end.complete(status);
+        }
+    }
+
+    private Conversation conversation(String clientId) {
+        return new Conversation(clientId);
+    }
+
+    @Test
+    void producerGetsWhatItNeedsToSend() {
+        TelemetryCommand answer = conversation("c1").say(PRODUCER).answer(0);
+
+        assertThat(answer.getStatus().getCode()).isEqualTo(Code.OK);
+        Settings settings = answer.getSettings();
+        assertThat(settings.getPublishing().getTopicsList())
+                .isEqualTo(PRODUCER.getPublishing().getTopicsList());
+        assertThat(settings.getPublishing().getMaxBodySize()).isEqualTo(4 << 20);
+        assertThat(settings.getPublishing().getValidateMessageType()).isTrue();
+        assertThat(settings.getBackoffPolicy().getMaxAttempts()).isEqualTo(3);
+        assertThat(settings.getBackoffPolicy().getExponentialBackoff().getInitial())
+                .isEqualTo(Duration.newBuilder().setNanos(500_000_000).build());
+        assertThat(settings.getBackoffPolicy().getExponentialBackoff().getMax().getSeconds())
+                .isEqualTo(4);
+        assertThat(settings.getBackoffPolicy().getExponentialBackoff().getMultiplier())
+                .isEqualTo(2f);
+        assertThat(settings.getMetric().getOn()).isFalse();
+    }
+
+    @Test
+    void consumerGetsWhatItNeedsToReceive() {
+        Settings settings = conversation("c1").say(CONSUMER).answer(0).getSettings();
+
+        assertThat(settings.getSubscription().getFifo()).isFalse();
+        assertThat(settings.getSubscription().getReceiveBatchSize()).isEqualTo(129);
+        assertThat(settings.getSubscription().getLongPollingTimeout().getSeconds())
+                .isEqualTo(20);
+        RetryPolicy backoff = settings.getBackoffPolicy();
+        assertThat(backoff.getMaxAttempts()).isEqualTo(17);
+        assertThat(backoff.getCustomizedBackoff().getNextCount()).isEqualTo(18);
+    }
+
+    @Test
+    void clientsInOtherLanguagesKeepTheSmallBatchSize() {
+        Settings settings = new Conversation(channel, "c1", "", "CPP")
+                .say(CONSUMER)
+                .answer(0)
+                .getSettings();
+
+        assertThat(settings.getSubscription().getReceiveBatchSize()).isEqualTo(32);
+    }
+
+    @Test
+    void nodeGetsExponentialDelays() {
+        Metadata node = new Metadata();
+        node.put(Metadata.Key.of("user-agent", Metadata.ASCII_STRING_MARSHALLER), "grpc-node-js/1.9");
+        ClientSettingsNegotiator.Outcome outcome =
+                new ClientSettingsNegotiator(ClientSettingsPolicy.DEFAULT).answer(CONSUMER, ClientHeaders.of(node));
+
+        assertThat(outcome)
+                .isInstanceOfSatisfying(
+                        ClientSettingsNegotiator.Outcome.Accepted.class,
+                        accepted -> assertThat(
+                                        accepted.settings().getBackoffPolicy().hasExponentialBackoff())
+                                .isTrue());
+    }
+
+    /** It waits for its settings only once it knows the routes of all topics. */
+    @Test
+    void nodeWithSeveralTopicsIsToldItsSettingsAgain() {
+        Settings several = CONSUMER.toBuilder()
+                .setSubscription(CONSUMER.getSubscription().toBuilder()
+                        .addSubscriptions(subscription("a"))
+                        .addSubscriptions(subscription("b")))
+                .build();
+        ManagedChannel node = NettyChannelBuilder.forAddress("127.0.0.1", server.getPort())
+                .userAgent("grpc-node-js/1.0")
+                .usePlaintext()
+                .build();
+        try {
+            new Conversation("java").say(several).answer(0);
+            new Conversation(node, "node-of-one-topic").say(CONSUMER).answer(0);
+            assertThat(aSecondLater).isEmpty();
+
+            Conversation conversation = new Conversation(node, "node").say(several);
+            for (int again = 1; again <= 5; again++) {
+                await().until(() -> !aSecondLater.isEmpty());
+                aSecondLater.remove().run();
+                assertThat(conversation.answer(again)).isEqualTo(conversation.answer(0));
+            }
+            assertThat(aSecondLater).isEmpty();
+        } finally {
+            node.shutdownNow();
+        }
+    }
+
+    private static SubscriptionEntry subscription(String topic) {
+        return SubscriptionEntry.newBuilder()
+                .setTopic(Resource.newBuilder().setName(topic))
+                .build();
+    }
+
+    @Test
+    void everySettingsCommandIsAnswered() {
+        Conversation conversation =
+                conversation("c1").say(PRODUCER).say(PRODUCER).say(PRODUCER);
+
+        assertThat(conversation.answer(2).hasSettings()).isTrue();
+    }
+
+    /** Node.js opens each stream that ends again after a second: two that end each other would do so for ever. */
+    @Test
+    void twoStreamsOfAClientLiveSideBySideAndTheNewestTakesCommands() {
+        TelemetryCommand command = TelemetryCommand.newBuilder()
+                .setPrintThreadStackTraceCommand(
+                        PrintThreadStackTraceCommand.newBuilder().setNonce("n"))
+                .build();
+        Conversation older = conversation("c1").say(PRODUCER);
+        older.answer(0);
+        Conversation newer = conversation("c1").say(PRODUCER);
+        newer.answer(0);
+        assertThat(streams.size()).isEqualTo(1);
+
+        assertThat(takes("c1", command)).isTrue();
+        assertThat(newer.answer(1)).isEqualTo(command);
+        newer.call.halfClose();
+        newer.end.join();
+        await().until(() -> takes("c1", command));
+
+        assertThat(older.answer(1)).isEqualTo(command);
+        assertThat(older.end).isNotDone();
+    }
+
+    @Test
+    void aClientThatOpensStreamsWithoutEndLosesItsOldest() {
+        Conversation oldest = conversation("c1").say(PRODUCER);
+        oldest.answer(0);
+
+        for (int i = 0; i < 8; i++) {
+            conversation("c1").say(PRODUCER).answer(0);
+        }
+
+        assertThat(oldest.end.join().isOk()).isTrue();
+    }
+
+    @Test
+    void halfCloseEndsTheStream() {
+        Conversation conversation = conversation("c1").say(PRODUCER);
+        conversation.answer(0);
+
+        conversation.call.halfClose();
+
+        assertThat(conversation.end.join().isOk()).isTrue();
+        await().until(() -> streams.size() == 0);
+    }
+
+    @Test
+    void commandsReachTheClient() {
+        Conversation conversation = conversation("c1").say(PRODUCER);
+        conversation.answer(0);
+        TelemetryCommand command = TelemetryCommand.newBuilder()
+                .setPrintThreadStackTraceCommand(
+                        PrintThreadStackTraceCommand.newBuilder().setNonce("n"))
+                .build();
+
+        assertThat(takes("c1", command)).isTrue();
+        assertThat(takes("c2", command)).isFalse();
+
+        assertThat(conversation.answer(1)).isEqualTo(command);
+    }
+
+    @Test
+    void illegalNamesAreRefusedWithTheirCode() {
+        Settings badTopic = PRODUCER.toBuilder()
+                .setPublishing(
+                        Publishing.newBuilder().addTopics(Resource.newBuilder().setName("a/b")))
+                .build();
+        Settings badGroup = CONSUMER.toBuilder()
+                .setSubscription(
+                        Subscription.newBuilder().setGroup(Resource.newBuilder().setName(" ")))
+                .build();
+
+        assertRefused(conversation("c1").say(badTopic), Code.ILLEGAL_TOPIC);
+        assertRefused(conversation("c2").say(badGroup), Code.ILLEGAL_CONSUMER_GROUP);
+        assertRefused(conversation(""), Code.CLIENT_ID_REQUIRED);
+        assertRefused(
+                conversation("c3")
+                        .say(CONSUMER.toBuilder()
+                                .setClientType(ClientType.LITE_PUSH_CONSUMER)
+                                .build()),
+                Code.UNRECOGNIZED_CLIENT_TYPE);
+    }
+
+    /** The server keeps what each consumer reads. */
+    @Test
+    void longListsOfSubscriptionsAreRefusedWithTheLimit() {
+        Conversation most = conversation("c1").say(subscribing(4096, "a"));
+        Conversation tooMany = conversation("c2").say(subscribing(4097, "a"));
+        Conversation tooLong = conversation("c3").say(subscribing(65, "x".repeat(4096)));
+
+        assertThat(most.answer(0).getStatus().getCode()).isEqualTo(Code.OK);
+        assertRefused(tooMany, Code.BAD_REQUEST);
+        assertThat(tooMany.answer(0).getStatus().getMessage())
+                .contains("can subscribe to 4096 topics at most, and this one wants 4097");
+        assertRefused(tooLong, Code.BAD_REQUEST);
+        assertThat(tooLong.answer(0).getStatus().getMessage())
+                .contains("262144 characters together at most, and those of this one have 266240");
+    }
+
+    private static Settings subscribing(int topics, String expression) {
+        Subscription.Builder subscription = CONSUMER.getSubscription().toBuilder();
+        for (int i = 0; i < topics; i++) {
+            subscription
+                    .addSubscriptionsBuilder()
+                    .setTopic(Resource.newBuilder().setName("t" + i))
+                    .setExpression(FilterExpression.newBuilder().setExpression(expression));
+        }
+        return CONSUMER.toBuilder().setSubscription(subscription).build();
+    }
+
+    private static void assertRefused(Conversation conversation, Code code) {
+        assertThat(conversation.answer(0).getStatus().getCode()).isEqualTo(code);
+        assertThat(conversation.answer(0).hasSettings()).isFalse();
+        assertThat(conversation.end.join().isOk()).isTrue();
+    }
+
+    @Test
+    void settingsOfNobodyAreAnInvalidArgument() {
+        assertThat(conversation("c1")
+                        .say(Settings.getDefaultInstance())
+                        .end
+                        .join()
+                        .getCode())
+                .isEqualTo(Status.Code.INVALID_ARGUMENT);
+    }
+
+    /** The pass that ends streams with old names may come before such a stream has any. */
+    @Test
+    void streamEndsIfItsNamesChangeWhileItsSettingsAreRead() {
+        nextNamespaces = Namespaces.of(List.of("shop"));
+        Settings inShop = PRODUCER.toBuilder()
+                .setPublishing(Publishing.newBuilder()
+                        .addTopics(Resource.newBuilder()
+                                .setResourceNamespace("shop")
+                                .setName("t")))
+                .build();
+
+        Conversation renamed = conversation("c1").say(inShop);
+        assertThat(renamed.answer(0).hasSettings()).isTrue();
+        assertThat(renamed.end.orTimeout(60, TimeUnit.SECONDS).join().isOk()).isTrue();
+
+        Conversation next = conversation("c1").say(inShop);
+        assertThat(next.answer(0).hasSettings()).isTrue();
+        assertThat(next.end).isNotDone();
+    }
+
+    private static final TelemetryCommand COMMAND = TelemetryCommand.newBuilder()
+            .setPrintThreadStackTraceCommand(
+                    PrintThreadStackTraceCommand.newBuilder().setNonce("n"))
+            .build();
+
+    private boolean takes(String client, TelemetryCommand command) {
+        return streams.offer(client, "", command, ClientSessionAuthorizer.AccessClaim.ofGroup(""))
+                == TelemetryStreamHandler.OfferResult.SENT;
+    }
+
+    private Conversation of(String user) {
+        return new Conversation(channel, "c1", user, "JAVA");
+    }
+
+    @Test
+    void theTopicsOfAUsersStreamsAreLimitedByItsShareOfTheSessionMemory() {
+        ByteBudget memory = limits.sessions();
+        Conversation first = of("tenant").say(subscribing(4_000, "*"));
+        first.answer(0);
+        assertThat(memory.taken()).isGreaterThan(4_000 * 64);
+        memory.of("tenant").forceTake(memory.max() / 2);
+
+        Status rejection = of("tenant")
+                .say(subscribing(4_000, "*"))
+                .end
+                .orTimeout(60, TimeUnit.SECONDS)
+                .join();
+        Conversation shop = of("shop").say(subscribing(4_000, "*"));
+
+        assertThat(rejection.getDescription()).contains("session memory");
+        assertThat(shop.answer(0).hasSettings()).isTrue();
+        channel.shutdownNow();
+        await().until(() -> memory.taken() == memory.max() / 2);
+    }
+
+    @Test
+    void twoUsersWithTheSameIdAreTwoClients() {
+        Conversation shop = of("shop").say(PRODUCER);
+        shop.answer(0);
+        List<Conversation> others = new ArrayList<>();
+        for (int i = 0; i < 10; i++) {
+            others.add(of("neighbour").say(PRODUCER));
+            others.get(i).answer(0);
+        }
+
+        assertThat(streams.size()).isEqualTo(2);
+        assertThat(takes(ClientKey.of("shop", "c1"), COMMAND)).isTrue();
+        assertThat(shop.answer(1)).isEqualTo(COMMAND);
+        assertThat(shop.end).isNotDone();
+        assertThat(others).allMatch(other -> other.received.size() == 1);
+        assertThat(takes("c1", COMMAND)).as("of no user").isFalse();
+    }
+
+    @Test
+    void streamsCountAfterTheirFirstSettingsAndEndWithoutThem() {
+        Conversation known = of("shop").say(PRODUCER);
+        known.answer(0);
+        List<Conversation> silent =
+                IntStream.range(0, 10).mapToObj(i -> of("shop")).toList();
+        await().until(() -> muchLater.size() == 11);
+
+        assertThat(takes(ClientKey.of("shop", "c1"), COMMAND)).isTrue();
+        assertThat(known.answer(1)).isEqualTo(COMMAND);
+        muchLater.forEach(Runnable::run);
+
+        assertThat(silent).allMatch(each -> each.end.join().isOk());
+        assertThat(known.end).isNotDone();
+    }
+
+    @Test
+    void aCommandGoesOnlyToAClientThatMaySeeIt() {
+        ClientSessionAuthorizer.AccessClaim needs = ClientSessionAuthorizer.AccessClaim.toWrite("secrets");
+        Conversation producer = of("shop").say(PRODUCER);
+        producer.answer(0);
+        String client = ClientKey.of("shop", "c1");
+
+        gate.refusedClaims.add(needs);
+        assertThat(streams.offer(client, "", COMMAND, needs)).isEqualTo(TelemetryStreamHandler.OfferResult.GONE);
+        gate.refusedClaims.clear();
+        assertThat(streams.offer(client, "", COMMAND, needs)).isEqualTo(TelemetryStreamHandler.OfferResult.SENT);
+
+        assertThat(producer.answer(1)).isEqualTo(COMMAND);
+        gate.refused.add("shop");
+        assertThat(takes(client, COMMAND)).isFalse();
+        assertThat(producer.end.join().isOk()).isTrue();
+        assertThat(producer.received).hasSize(2);
+    }
+
+    /** Clients that make calls hear why from those. */
+    @Test
+    void whoMayNotBeWhatItSaysGetsSettingsAndNoCommands() {
+        gate.refused.add("shop");
+        Conversation producer = of("shop").say(PRODUCER);
+        Conversation python = new Conversation(channel, "p1", "shop", "PYTHON").say(CONSUMER);
+
+        assertThat(producer.answer(0).hasSettings()).isTrue();
+        assertThat(python.answer(0).hasSettings()).isTrue();
+        assertThat(streams.size()).isZero();
+        assertThat(producer.end).isNotDone();
+        muchLater.forEach(Runnable::run);
+        assertThat(producer.end.join().isOk()).isTrue();
+        assertThat(python.end.join().isOk()).isTrue();
+        assertThat(toldOthers).isEmpty();
+    }
+
+    @Test
+    void aPushConsumerThatIsRefusedHearsWhyWithItsNextRoute() {
+        gate.refused.add("shop");
+        Conversation consumer = of("shop").say(CONSUMER);
+
+        assertThat(consumer.end.join().getCode()).isEqualTo(Status.Code.PERMISSION_DENIED);
+        assertThat(consumer.end.join().getDescription()).isEqualTo("FORBIDDEN: no right to g");
+        String client = ClientKey.of("shop", "c1");
+        assertThat(toldOthers).containsExactly(client);
+        assertThat(refused.why(client)).contains(Statuses.of(Code.FORBIDDEN, "no right to g"));
+
+        List.copyOf(muchLater).forEach(Runnable::run);
+        assertThat(refused.why(client)).isPresent();
+        List.copyOf(muchLater).forEach(Runnable::run);
+        assertThat(refused.why(client)).isEmpty();
+    }
+
+    /** It would open its stream again for ever, also when it is closed. */
+    @Test
+    void aNodeClientThatIsRefusedKeepsItsStream() {
+        ManagedChannel node = NettyChannelBuilder.forAddress("127.0.0.1", server.getPort())
+                .userAgent("grpc-node-js/1.0")
+                .usePlaintext()
+                .build();
+        try {
+            gate.refused.add("shop");
+            Conversation consumer = new Conversation(node, "n1", "shop", "HTTP").say(CONSUMER);
+
+            assertThat(consumer.answer(0).getStatus().getCode()).isEqualTo(Code.FORBIDDEN);
+            assertThat(consumer.answer(0).hasSettings()).isFalse();
+            consumer.call.halfClose();
+            assertThat(consumer.end.join().isOk()).isTrue();
+            assertThat(consumer.received).hasSize(1);
+        } finally {
+            node.shutdownNow();
+        }
+    }
+
+    @Test
+    void streamOpenedAfterAGoodbyeEndsOnceItWasAnswered() {
+        Metadata headers = new Metadata();
+        headers.put(Metadata.Key.of("x-mq-client-id", Metadata.ASCII_STRING_MARSHALLER), "c1");
+        streams.gone(ClientHeaders.of(headers));
+
+        Conversation late = conversation("c1").say(PRODUCER);
+
+        assertThat(late.answer(0).hasSettings()).isTrue();
+        assertThat(late.end.join().isOk()).isTrue();
+        Conversation next = conversation("c1").say(PRODUCER);
+        assertThat(next.answer(0).hasSettings()).isTrue();
+        assertThat(next.end).isNotDone();
+    }
+}

@@ -1,0 +1,151 @@
+package io.argosy.spring;
+
+import io.argosy.client.ArgosyClient;
+import io.argosy.client.ArgosyException;
+import io.argosy.client.Filter;
+import io.argosy.client.PushConsumer;
+import java.io.IOException;
+import java.lang.reflect.Method;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
+import org.springframework.aop.scope.ScopedProxyUtils;
+import org.springframework.beans.factory.BeanExpressionException;
+import org.springframework.beans.factory.BeanInitializationException;
+import org.springframework.beans.factory.config.BeanExpressionContext;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.context.expression.StandardBeanExpressionResolver;
+import org.springframework.core.MethodIntrospector;
+import org.springframework.core.NestedExceptionUtils;
+import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.core.annotation.AnnotationUtils;
+import org.springframework.core.env.Environment;
+import org.springframework.core.type.classreading.SimpleMetadataReaderFactory;
+import org.springframework.util.ClassUtils;
+
+/** Finds the {@link ArgosyListener} methods of all beans, including lazy ones, and validates them before any starts. */
+record ListenerMethodScanner(
+        ConfigurableListableBeanFactory beans,
+        Environment environment,
+        ArgosyClient client,
+        ArgosyProperties.Listener defaults) {
+
+    private static final Logger log = LoggerFactory.getLogger(ListenerMethodScanner.class);
+
+    /**
+     * Returns one consumer builder per listener method.
+     *
+     * @throws BeanInitializationException if a method is not a valid listener
+     */
+    List<PushConsumer.Builder> consumers() {
+        List<PushConsumer.Builder> consumers = new ArrayList<>();
+        for (String name : beans.getBeanNamesForType(Object.class)) {
+            // The bean behind a scoped proxy is reached through that proxy.
+            Class<?> target =
+                    ScopedProxyUtils.isScopedTarget(name) ? null : AutoProxyUtils.determineTargetClass(beans, name);
+            if (target != null) {
+                Class<?> type = ClassUtils.getUserClass(target);
+                methods(type).forEach((method, listener) -> consumers.add(checked(name, type, method, listener)));
+            }
+        }
+        return consumers;
+    }
+
+    private static Map<Method, ArgosyListener> methods(Class<?> type) {
+        if (!AnnotationUtils.isCandidateClass(type, ArgosyListener.class)) {
+            return Map.of();
+        }
+        try {
+            return MethodIntrospector.selectMethods(type, (MethodIntrospector.MetadataLookup<ArgosyListener>)
+                    method -> AnnotatedElementUtils.findMergedAnnotation(method, ArgosyListener.class));
+        } catch (IllegalStateException | LinkageError e) {
+            if (hasListener(type)) {
+                throw new BeanInitializationException(
+                        "@ArgosyListener in " + type.getName() + " cannot be used: a method of that class names a class"
+                                + " that is missing ("
+                                + NestedExceptionUtils.getMostSpecificCause(e).getMessage()
+                                + "); add its library, or move the listeners to another bean",
+                        e);
+            }
+            // Library beans may have methods that refer to optional classes, which the application lacks.
+            log.debug("not searched for listeners class={}", type.getName(), e);
+            return Map.of();
+        }
+    }
+
+    /** Inspects the class files of the type and its supertypes, which works even if they refer to missing classes. */
+    private static boolean hasListener(Class<?> type) {
+        return Stream.concat(Stream.ofNullable(type.getSuperclass()), Stream.of(type.getInterfaces()))
+                        .anyMatch(ListenerMethodScanner::hasListener)
+                || (AnnotationUtils.isCandidateClass(type, ArgosyListener.class) && declaresListener(type));
+    }
+
+    private static boolean declaresListener(Class<?> type) {
+        try {
+            return new SimpleMetadataReaderFactory(type.getClassLoader())
+                    .getMetadataReader(type.getName())
+                    .getAnnotationMetadata()
+                    .hasAnnotatedMethods(ArgosyListener.class.getName());
+        } catch (IOException e) {
+            log.debug("no class file, as of a class that was made at run time class={}", type.getName(), e);
+            return false;
+        }
+    }
+
+    private PushConsumer.Builder checked(String beanName, Class<?> type, Method method, ArgosyListener listener) {
+        Object bean = beans.getBean(beanName);
+        try {
+            String concurrency = resolved(listener.concurrency());
+            return client.pushConsumer(resolved(listener.group()))
+                    .subscribe(resolved(listener.topic()), filter(listener))
+                    .concurrency(concurrency.isEmpty() ? defaults.concurrency() : threads(concurrency))
+                    .cache(defaults.cacheMessages(), defaults.cacheSize().toBytes())
+                    .tellFailures(defaults.tellFailures())
+                    .listener(new ListenerMethod(
+                            bean,
+                            method,
+                            type,
+                            () -> new PayloadConverters(beans).forType(method.getParameterTypes()[0])));
+        } catch (IllegalArgumentException | IllegalStateException | BeanExpressionException | ArgosyException e) {
+            throw new BeanInitializationException(
+                    "@ArgosyListener on " + ClassUtils.getQualifiedMethodName(method, type) + " cannot be used: "
+                            + Objects.toString(e.getMessage(), e.toString()),
+                    e);
+        }
+    }
+
+    private String resolved(String value) {
+        String text = environment.resolveRequiredPlaceholders(value);
+        Object evaluated = Objects.requireNonNullElseGet(
+                        beans.getBeanExpressionResolver(), StandardBeanExpressionResolver::new)
+                .evaluate(text, new BeanExpressionContext(beans, null));
+        if (!(evaluated instanceof CharSequence || evaluated instanceof Number)) {
+            throw new IllegalArgumentException("the expression " + text + " must evaluate to a string or a number");
+        }
+        return evaluated.toString().strip();
+    }
+
+    private static int threads(String concurrency) {
+        if (!concurrency.matches("\\d{1,9}")) {
+            throw new IllegalArgumentException("concurrency is a number of threads, not '" + concurrency + "'");
+        }
+        return Integer.parseInt(concurrency);
+    }
+
+    private Filter filter(ArgosyListener listener) {
+        String tags = resolved(listener.tags());
+        String sql = resolved(listener.sql());
+        if (!tags.isEmpty() && !sql.isEmpty()) {
+            throw new IllegalArgumentException("it has both tags and sql: keep one; in sql the tag is called TAGS");
+        }
+        if (!sql.isEmpty()) {
+            return Filter.sql(sql);
+        }
+        return tags.isEmpty() ? Filter.ALL : Filter.tags(tags);
+    }
+}

@@ -1,0 +1,37 @@
+package io.argosy.spring;
+
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.context.properties.ConfigurationPropertiesBindHandlerAdvisor;
+import org.springframework.boot.context.properties.bind.AbstractBindHandler;
+import org.springframework.boot.context.properties.bind.BindContext;
+import org.springframework.boot.context.properties.bind.BindHandler;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
+import org.springframework.core.convert.ConverterNotFoundException;
+
+/**
+ * Interprets {@code ARGOSY_TLS} as a boolean, as the CLI does. Spring treats it as a value for the whole of
+ * {@code argosy.tls}, and fails to start unless a nested key is also set. A converter would hide the nested keys.
+ */
+final class TlsFlagBindAdvisor implements ConfigurationPropertiesBindHandlerAdvisor {
+
+    private static final ConfigurationPropertyName TLS = ConfigurationPropertyName.of("argosy.tls");
+
+    @Override
+    public BindHandler apply(BindHandler others) {
+        return new AbstractBindHandler(others) {
+            @Override
+            public @Nullable Object onFailure(
+                    ConfigurationPropertyName name, Bindable<?> target, BindContext context, Exception error)
+                    throws Exception {
+                if (name.equals(TLS) && error instanceof ConverterNotFoundException) {
+                    boolean on = Boolean.parseBoolean(context.getBinder()
+                            .bind(TLS, Bindable.of(String.class))
+                            .get());
+                    return new ArgosyProperties.Tls(on, null, false, null, null);
+                }
+                return super.onFailure(name, target, context, error);
+            }
+        };
+    }
+}

@@ -1,0 +1,79 @@
+package io.argosy.test;
+
+import io.argosy.embedded.PortClaim;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** Assigns clusters to the classes of one test run, and closes them. Thread-safe, for classes that run in parallel. */
+final class TestClusterPool {
+
+    /** The system property for the endpoints, which Spring also reads as a configuration property. */
+    static final String ENDPOINTS = "argosy.endpoints";
+
+    private final Optional<String> endpointsBefore = Optional.ofNullable(System.getProperty(ENDPOINTS));
+
+    /** The clusters in use, with one entry per running class, newest last. */
+    private final List<ArgosyCluster> taken = new ArrayList<>();
+
+    private Optional<ArgosyCluster> shared = Optional.empty();
+
+    /**
+     * The ports of all shared clusters, which stay claimed between clusters. Spring contexts that are cached for later
+     * classes keep these endpoints, and must not reach another process's cluster there.
+     */
+    private final PortClaim ports = PortClaim.take(1);
+
+    /** Returns the cluster for a test class that is starting. */
+    synchronized ArgosyCluster take(boolean own) {
+        ArgosyCluster cluster = own ? ArgosyCluster.start() : shared();
+        taken.add(cluster);
+        publishEndpoints();
+        return cluster;
+    }
+
+    private ArgosyCluster shared() {
+        shared.filter(ArgosyCluster::isDirty).ifPresent(this::retire);
+        if (shared.isEmpty()) {
+            shared = Optional.of(ArgosyCluster.startOn(ports));
+        }
+        return shared.orElseThrow();
+    }
+
+    /** Releases the cluster of a test class that has finished. */
+    synchronized void giveBack(ArgosyCluster cluster) {
+        taken.remove(taken.lastIndexOf(cluster));
+        publishEndpoints();
+        if (!isShared(cluster) || cluster.isDirty()) {
+            retire(cluster);
+        }
+    }
+
+    /** Stops assigning the cluster to classes, and closes it unless a class still uses it. */
+    private void retire(ArgosyCluster cluster) {
+        if (isShared(cluster)) {
+            shared = Optional.empty();
+        }
+        if (!taken.contains(cluster)) {
+            cluster.close();
+        }
+    }
+
+    private boolean isShared(ArgosyCluster cluster) {
+        return shared.filter(cluster::equals).isPresent();
+    }
+
+    private void publishEndpoints() {
+        Optional<String> endpoints = taken.isEmpty()
+                ? endpointsBefore
+                : Optional.of(taken.get(taken.size() - 1).endpoints());
+        endpoints.ifPresentOrElse(value -> System.setProperty(ENDPOINTS, value), () -> System.clearProperty(ENDPOINTS));
+    }
+
+    /** Closes the shared cluster at the end of the test run. */
+    synchronized void close() {
+        try (ports) {
+            shared.ifPresent(this::retire);
+        }
+    }
+}

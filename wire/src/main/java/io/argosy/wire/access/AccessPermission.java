@@ -1,0 +1,160 @@
+package io.argosy.wire.access;
+
+import io.argosy.proto.v1.GrantedAction;
+import io.argosy.wire.name.ResourceNames;
+import io.argosy.wire.name.ShellQuoting;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * A permission to perform an action on the cluster, on one topic or consumer group, or on all whose names share a
+ * prefix.
+ *
+ * @param name the resource name or name prefix; empty for the cluster
+ * @param prefix whether {@code name} is a prefix
+ */
+public record AccessPermission(Action action, Resource resource, String name, boolean prefix) {
+
+    /** The operations that a permission can allow. */
+    public enum Action {
+        PUBLISH(GrantedAction.GRANTED_ACTION_PUBLISH),
+        SUBSCRIBE(GrantedAction.GRANTED_ACTION_SUBSCRIBE),
+        /** Allows viewing settings and status, but not message contents. */
+        DESCRIBE(GrantedAction.GRANTED_ACTION_DESCRIBE),
+        /** Allows changes, and includes {@link #DESCRIBE}. */
+        MANAGE(GrantedAction.GRANTED_ACTION_MANAGE);
+
+        private final GrantedAction proto;
+
+        Action(GrantedAction proto) {
+            this.proto = proto;
+        }
+
+        private boolean includes(Action wanted) {
+            return this == wanted || (this == MANAGE && wanted == DESCRIBE);
+        }
+
+        /** Returns the protobuf value that the cluster settings store for this action. */
+        public GrantedAction proto() {
+            return proto;
+        }
+
+        /** Converts a protobuf value. Returns empty for an action that only a newer version knows. */
+        public static Optional<Action> of(GrantedAction told) {
+            return Stream.of(values()).filter(action -> action.proto == told).findFirst();
+        }
+    }
+
+    /** The types of resource that a permission can apply to. */
+    public enum Resource {
+        TOPIC,
+        GROUP,
+        /** The replicas, their disks, and everything that does not belong to a topic or consumer group. */
+        CLUSTER
+    }
+
+    /** The permission to view the whole cluster. */
+    public static final AccessPermission DESCRIBE_CLUSTER =
+            new AccessPermission(Action.DESCRIBE, Resource.CLUSTER, "", false);
+
+    /** The permission to change anything that does not belong to a known topic or consumer group. */
+    public static final AccessPermission MANAGE_CLUSTER =
+            new AccessPermission(Action.MANAGE, Resource.CLUSTER, "", false);
+
+    /**
+     * Returns the permission for an action on one resource. Dead-letter and retry topics count as part of their
+     * consumer group.
+     */
+    public static AccessPermission to(Action action, Resource resource, String name) {
+        if (resource == Resource.TOPIC && ResourceNames.isRetryTopic(name)) {
+            // The group's consumers also write to its retry topic.
+            return new AccessPermission(
+                    action == Action.PUBLISH ? Action.SUBSCRIBE : action,
+                    Resource.GROUP,
+                    name.substring(ResourceNames.RETRY_PREFIX.length()),
+                    false);
+        }
+        return resource == Resource.TOPIC && ResourceNames.isDlqTopic(name)
+                ? new AccessPermission(
+                        action, Resource.GROUP, name.substring(ResourceNames.DEAD_LETTER_PREFIX.length()), false)
+                : new AccessPermission(action, resource, name, false);
+    }
+
+    /**
+     * Parses a resource such as {@code topic:orders}, {@code topic:orders-*} or {@code group:billing}.
+     *
+     * @throws IllegalArgumentException if the resource is invalid or does not support the action
+     */
+    public static AccessPermission parse(Action action, String text) {
+        if (text.equals("cluster")) {
+            if (action == Action.PUBLISH || action == Action.SUBSCRIBE) {
+                throw new IllegalArgumentException(
+                        "the permissions on the cluster are describe and manage; publish and subscribe apply to topics");
+            }
+            return new AccessPermission(action, Resource.CLUSTER, "", false);
+        }
+        int colon = text.indexOf(':');
+        String kind = colon < 0 ? "" : text.substring(0, colon);
+        String name = text.substring(colon + 1);
+        Resource resource = switch (kind) {
+            case "topic" -> Resource.TOPIC;
+            case "group" -> Resource.GROUP;
+            default ->
+                throw new IllegalArgumentException("'" + text
+                        + "' is not a resource: use topic:NAME, group:NAME or cluster; names may end with *");
+        };
+        if (resource == Resource.TOPIC && name.startsWith(ResourceNames.DEAD_LETTER_PREFIX)) {
+            throw new IllegalArgumentException(
+                    "'" + text + "' belongs to its consumer group: name the group instead, as group:NAME");
+        }
+        boolean prefix = name.endsWith("*");
+        String begin = prefix ? name.substring(0, name.length() - 1) : name;
+        if (!begin.isEmpty() || !prefix) {
+            Optional<String> problem =
+                    resource == Resource.TOPIC ? ResourceNames.topicProblem(begin) : ResourceNames.groupProblem(begin);
+            if (problem.isPresent()) {
+                throw new IllegalArgumentException("'" + text + "': " + problem.get());
+            }
+        }
+        if (resource == Resource.GROUP && action == Action.PUBLISH) {
+            throw new IllegalArgumentException(
+                    "publish applies only to topics: the permission to read as a consumer group is subscribe");
+        }
+        return new AccessPermission(action, resource, begin, prefix);
+    }
+
+    /** Returns whether this permission includes the wanted permission, which must name a single resource. */
+    boolean implies(AccessPermission wanted) {
+        return action.includes(wanted.action)
+                && resource == wanted.resource
+                && (prefix ? wanted.name.startsWith(name) : wanted.name.equals(name));
+    }
+
+    /** Returns the resource in the format that {@link #parse} accepts. */
+    public String resourceText() {
+        return resource == Resource.CLUSTER ? lower(resource) : lower(resource) + ':' + name + (prefix ? "*" : "");
+    }
+
+    /** Returns the stronger permission on the same resource that includes this permission, if there is any. */
+    Optional<AccessPermission> stronger() {
+        return action == Action.DESCRIBE
+                ? Optional.of(new AccessPermission(Action.MANAGE, resource, name, prefix))
+                : Optional.empty();
+    }
+
+    /** Returns the shell-quoted arguments with which {@code argosy acl grant USER} grants this permission. */
+    public String toArguments() {
+        return lower(action) + ' ' + ShellQuoting.quote(resourceText());
+    }
+
+    /** Returns a human-readable form, such as {@code publish topic:orders}. */
+    @Override
+    public String toString() {
+        return lower(action) + ' ' + resourceText();
+    }
+
+    private static String lower(Enum<?> word) {
+        return word.name().toLowerCase(Locale.ROOT);
+    }
+}

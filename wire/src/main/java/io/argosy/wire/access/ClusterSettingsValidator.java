@@ -1,0 +1,95 @@
+package io.argosy.wire.access;
+
+import io.argosy.proto.v1.AccessMode;
+import io.argosy.proto.v1.ClusterSettings;
+import io.argosy.proto.v1.Grant;
+import io.argosy.proto.v1.User;
+import io.argosy.wire.name.Namespaces;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Pattern;
+
+/**
+ * Validates the cluster settings. Both the tool that makes a change and the broker that receives it run these checks.
+ */
+public final class ClusterSettingsValidator {
+
+    /** The maximum serialized size of the settings, slightly below the size limit of an admin request. */
+    public static final int BYTES_MAX = 1_000_000;
+
+    /**
+     * The pattern of valid user names. Commas and slashes are excluded, because some clients use them as delimiters in
+     * the authorization header.
+     */
+    private static final Pattern NAME = Pattern.compile("[A-Za-z0-9_][A-Za-z0-9._:@+=-]{0,126}");
+
+    private ClusterSettingsValidator() {}
+
+    /** Returns why the user name is invalid, or empty if it is valid. */
+    public static Optional<String> nameProblem(String name) {
+        return NAME.matcher(name).matches()
+                ? Optional.empty()
+                : Optional.of("'" + name
+                        + "' is not a valid user name: use up to 127 letters, digits and . _ : @ + = -, starting"
+                        + " with a letter, a digit or _");
+    }
+
+    /** Returns why the settings are invalid, or empty if they can be stored. */
+    public static Optional<String> problem(ClusterSettings settings) {
+        Set<String> users = new HashSet<>();
+        for (User user : settings.getUsersList()) {
+            Optional<String> problem = nameProblem(user.getName());
+            if (problem.isPresent()) {
+                return problem;
+            }
+            if (!users.add(user.getName())) {
+                return Optional.of("there are two users '" + user.getName() + "'");
+            }
+        }
+        for (Grant grant : settings.getGrantsList()) {
+            if (!grant.getUser().equals(AccessTable.EVERYONE) && !users.contains(grant.getUser())) {
+                return Optional.of("there is no user '" + grant.getUser() + "'");
+            }
+        }
+        for (String namespace : settings.getNamespacesList()) {
+            Optional<String> problem = Namespaces.nameProblem(namespace);
+            if (problem.isPresent()) {
+                return problem;
+            }
+        }
+        if (settings.getAccess() == AccessMode.ACCESS_MODE_ON
+                && settings.getUsersList().stream().noneMatch(user -> user.getSuperuser() && !user.getDisabled())) {
+            return Optional.of("with access control on there must be a superuser that is not disabled");
+        }
+        return settings.getSerializedSize() > BYTES_MAX
+                ? Optional.of("users and permissions take " + settings.getSerializedSize() + " bytes, at most "
+                        + BYTES_MAX + " are allowed: one permission on topic:NAME* can replace many")
+                : Optional.empty();
+    }
+
+    /**
+     * Returns whether a change sets a quota on topics or consumer groups, or disables administrative remoting requests.
+     * Replicas below feature level 13 would store these settings and ignore them.
+     */
+    public static boolean addsTenantLimits(ClusterSettings before, ClusterSettings next) {
+        return !tenantLimits(before).containsAll(tenantLimits(next));
+    }
+
+    /** Returns one element for each such setting that a user has. */
+    private static Set<String> tenantLimits(ClusterSettings settings) {
+        Set<String> limits = new HashSet<>();
+        for (User user : settings.getUsersList()) {
+            if (user.getRemotingAdminDisabled()) {
+                limits.add(user.getName() + " remoting-admin");
+            }
+            for (Quota quota : List.of(Quota.TOPICS, Quota.GROUPS)) {
+                if (quota.of(user) != 0) {
+                    limits.add(user.getName() + " " + quota.text(quota.of(user)));
+                }
+            }
+        }
+        return limits;
+    }
+}

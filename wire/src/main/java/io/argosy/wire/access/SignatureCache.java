@@ -1,0 +1,34 @@
+package io.argosy.wire.access;
+
+import java.util.concurrent.atomic.AtomicReferenceArray;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Caches the results of signature verification. RocketMQ gRPC clients sign a date in whole seconds, so all requests of
+ * one second share a signature and need one check. The cache has a fixed size, and a new entry replaces the entry in
+ * its slot. Thread-safe.
+ */
+final class SignatureCache {
+
+    private static final int SLOTS = 256;
+
+    private record Call(String authorization, String signed, AuthenticationResult identity) {
+        boolean is(String otherAuthorization, String otherSigned) {
+            return authorization.equals(otherAuthorization) && signed.equals(otherSigned);
+        }
+    }
+
+    private final AtomicReferenceArray<@Nullable Call> calls = new AtomicReferenceArray<>(SLOTS);
+
+    AuthenticationResult identify(String authorization, String signed, Supplier<AuthenticationResult> check) {
+        int place = Math.floorMod(authorization.hashCode(), SLOTS);
+        Call before = calls.get(place);
+        if (before != null && before.is(authorization, signed)) {
+            return before.identity;
+        }
+        AuthenticationResult identity = check.get();
+        calls.set(place, new Call(authorization, signed, identity));
+        return identity;
+    }
+}

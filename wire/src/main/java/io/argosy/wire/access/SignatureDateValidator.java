@@ -1,0 +1,125 @@
+package io.argosy.wire.access;
+
+import java.time.DateTimeException;
+import java.time.Duration;
+import java.time.LocalDateTime;
+import java.time.OffsetDateTime;
+import java.time.ZoneOffset;
+import java.util.Optional;
+
+/**
+ * Validates the date that a client signs with each call, so that an intercepted signature expires. The RocketMQ gRPC
+ * clients for C++ and Node.js write UTC as {@code 20260131T120000Z}. The Java, Go, C# and Python clients write their
+ * local time in the same format, and the Rust client writes {@code 2026-01-31T13:00:00+01:00}. Most dates are therefore
+ * accurate only to within the range of time zones.
+ */
+final class SignatureDateValidator {
+
+    /** The allowance for clock skew and slow requests. */
+    static final Duration TOLERANCE = Duration.ofMinutes(15);
+
+    private static final Duration EAST = Duration.ofHours(14);
+    private static final Duration WEST = Duration.ofHours(12);
+
+    private static final int COMPACT_CHARS = "20260131T120000Z".length();
+
+    /** The offset of the Thai Buddhist calendar, which the Java and C# clients use in a Thai locale. */
+    private static final int BUDDHIST_YEARS = 543;
+
+    /** A date further off than this many days indicates another calendar, not clock skew. */
+    private static final long CALENDAR_DAYS = 100 * 365L;
+
+    /** A parsed date: its value when read as UTC, and whether it may actually be in a local time zone. */
+    private record ParsedDate(long millis, boolean local) {}
+
+    private SignatureDateValidator() {}
+
+    /**
+     * Returns whether the date was written in non-ASCII digits. A header cannot carry such digits, so the received text
+     * differs from the signed text.
+     */
+    static boolean isUnreadable(String signed) {
+        return signed.chars().anyMatch(one -> one == '?' || one > 0x7e);
+    }
+
+    /** The error message for a date in non-ASCII digits. */
+    static final String UNREADABLE =
+            "it signs a date in the digits of its language, which servers cannot read: start it with"
+                    + " -Duser.language=en, or with another language that writes 0 to 9";
+
+    /**
+     * Returns why the date is rejected, or empty if it can be the current time.
+     *
+     * @param inUtc whether the client is known to write UTC
+     */
+    static Optional<String> problem(String signed, long nowMillis, boolean inUtc) {
+        Optional<ParsedDate> read = read(signed, nowMillis);
+        if (read.isEmpty()) {
+            return Optional.of("it signs '" + cut(signed) + "', which is not a date");
+        }
+        long ahead = read.get().millis - nowMillis;
+        boolean anywhere = read.get().local && !inUtc;
+        long early = TOLERANCE.plus(anywhere ? WEST : Duration.ZERO).toMillis();
+        long late = TOLERANCE.plus(anywhere ? EAST : Duration.ZERO).toMillis();
+        if (-early <= ahead && ahead <= late) {
+            return Optional.empty();
+        }
+        Duration off = Duration.ofMillis(Math.abs(ahead));
+        return Optional.of(
+                "your clock differs by " + words(off) + " from the broker's: correct it, because signatures expire"
+                        + (off.toDays() > CALENDAR_DAYS
+                                ? ". If it is right, the client writes the years of another calendar: start it with -Duser.language=en"
+                                : ""));
+    }
+
+    private static Optional<ParsedDate> read(String signed, long nowMillis) {
+        try {
+            if (signed.length() != COMPACT_CHARS || signed.charAt(8) != 'T' || !signed.endsWith("Z")) {
+                return Optional.of(
+                        new ParsedDate(OffsetDateTime.parse(signed).toInstant().toEpochMilli(), false));
+            }
+            LocalDateTime date = LocalDateTime.of(
+                    number(signed, 0, 4),
+                    number(signed, 4, 6),
+                    number(signed, 6, 8),
+                    number(signed, 9, 11),
+                    number(signed, 11, 13),
+                    number(signed, 13, 15));
+            long millis = millis(date);
+            boolean buddhist = Duration.ofMillis(millis - nowMillis).toDays() > CALENDAR_DAYS;
+            return Optional.of(new ParsedDate(buddhist ? millis(date.minusYears(BUDDHIST_YEARS)) : millis, true));
+        } catch (DateTimeException e) {
+            return Optional.empty();
+        }
+    }
+
+    private static int number(String text, int from, int to) {
+        int number = 0;
+        for (int i = from; i < to; i++) {
+            int digit = text.charAt(i) - '0';
+            if (digit < 0 || digit > 9) {
+                throw new DateTimeException("no digit: " + text.charAt(i));
+            }
+            number = 10 * number + digit;
+        }
+        return number;
+    }
+
+    private static long millis(LocalDateTime date) {
+        return date.toInstant(ZoneOffset.UTC).toEpochMilli();
+    }
+
+    private static String cut(String text) {
+        return text.length() <= 40 ? text : text.substring(0, 40) + "...";
+    }
+
+    private static String words(Duration off) {
+        if (off.toDays() >= 2 * 365) {
+            return off.toDays() / 365 + " years";
+        }
+        if (off.toDays() >= 2) {
+            return off.toDays() + " days";
+        }
+        return off.toHours() >= 2 ? off.toHours() + " hours" : off.toMinutes() + " minutes";
+    }
+}

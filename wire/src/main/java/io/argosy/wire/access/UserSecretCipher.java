@@ -1,0 +1,58 @@
+package io.argosy.wire.access;
+
+import com.google.protobuf.ByteString;
+import io.argosy.proto.v1.ClusterSettings;
+import io.argosy.wire.auth.ClusterSecret;
+import java.security.SecureRandom;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Encrypts and decrypts the users' secrets, which brokers need in plaintext to verify signatures. The data key is
+ * random and is stored in the cluster settings, wrapped with the cluster secret. Rotating the cluster secret therefore
+ * does not change the users' secrets.
+ */
+public final class UserSecretCipher {
+
+    private static final String PURPOSE = "keys of users";
+
+    private final byte[] key;
+
+    private UserSecretCipher(byte[] key) {
+        this.key = key;
+    }
+
+    /** Unwraps the data key. Returns empty if the settings hold no key that this cluster secret can decrypt. */
+    public static Optional<UserSecretCipher> of(ClusterSettings settings, ClusterSecret secret) {
+        List<byte[]> locks = secret.derive(PURPOSE);
+        return settings.getLockedKeysList().stream()
+                .flatMap(locked ->
+                        locks.stream().flatMap(lock -> AesGcmCipher.decrypt(lock, locked.toByteArray()).stream()))
+                .findFirst()
+                .map(UserSecretCipher::new);
+    }
+
+    /** Generates a new data key. The caller must store the result of {@link #wrappedWith} in the cluster settings. */
+    public static UserSecretCipher fresh(SecureRandom random) {
+        byte[] key = new byte[AesGcmCipher.KEY_BYTES];
+        random.nextBytes(key);
+        return new UserSecretCipher(key);
+    }
+
+    /** Returns the data key wrapped once with each cluster secret. There are two cluster secrets during a rotation. */
+    public List<ByteString> wrappedWith(ClusterSecret secret, SecureRandom random) {
+        return secret.derive(PURPOSE).stream()
+                .map(lock -> ByteString.copyFrom(AesGcmCipher.encrypt(lock, key, random)))
+                .toList();
+    }
+
+    /** Encrypts a user's secret for storage in the cluster settings. */
+    public ByteString encrypt(byte[] userSecret, SecureRandom random) {
+        return ByteString.copyFrom(AesGcmCipher.encrypt(key, userSecret, random));
+    }
+
+    /** Decrypts a user's secret. Returns empty if it was encrypted with another data key. */
+    public Optional<byte[]> decrypt(ByteString sealed) {
+        return AesGcmCipher.decrypt(key, sealed.toByteArray());
+    }
+}

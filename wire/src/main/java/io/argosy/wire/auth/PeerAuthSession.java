@@ -1,0 +1,73 @@
+package io.argosy.wire.auth;
+
+import com.google.protobuf.ByteString;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+
+/**
+ * The state of cluster-secret authentication on one inbound connection. Synchronized, because calls on one connection
+ * can overlap.
+ */
+final class PeerAuthSession {
+
+    /** Closes the connection. */
+    private final Runnable end;
+
+    /** Lifts the limits that apply to unauthenticated connections. */
+    private final Runnable authenticated;
+
+    private Optional<Challenge> challenge = Optional.empty();
+    private volatile Optional<Proof> proof = Optional.empty();
+
+    /** The challenge that the caller must answer to finish authentication. */
+    record Challenge(ByteString clientNonce, ByteString serverNonce, String principal) {}
+
+    /**
+     * The caller's response to a challenge, kept so that it can be verified again when the secrets change.
+     *
+     * @param proofs one HMAC for each secret that the caller has
+     */
+    record Proof(Challenge challenge, List<ByteString> proofs) {}
+
+    PeerAuthSession(Runnable end, Runnable authenticated) {
+        this.end = end;
+        this.authenticated = authenticated;
+    }
+
+    /** Marks the connection as authenticated. */
+    void authenticated() {
+        authenticated.run();
+    }
+
+    synchronized void begin(Challenge begun) {
+        challenge = Optional.of(begun);
+    }
+
+    /** Removes and returns the pending challenge, so that each challenge is answered at most once. */
+    synchronized Optional<Challenge> takeChallenge() {
+        Optional<Challenge> taken = challenge;
+        challenge = Optional.empty();
+        return taken;
+    }
+
+    /** Returns whether the caller received a challenge and has not answered it. */
+    synchronized boolean gaveUp() {
+        return challenge.isPresent() && proof.isEmpty();
+    }
+
+    void trust(Proof given) {
+        proof = Optional.of(given);
+    }
+
+    Optional<String> principal() {
+        return proof.map(given -> given.challenge.principal);
+    }
+
+    /** Closes an authenticated connection if its proof is no longer valid. */
+    void closeUnless(Predicate<Proof> counts) {
+        if (proof.filter(counts.negate()).isPresent()) {
+            end.run();
+        }
+    }
+}

@@ -1,0 +1,49 @@
+package io.argosy.wire.auth;
+
+import io.argosy.wire.name.HostPortFormat;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Logs rejected peers with the reason, at most once a second, so that a caller in a retry loop cannot fill the disk.
+ */
+final class PeerRejectionLog {
+
+    private static final Logger log = LoggerFactory.getLogger(PeerRejectionLog.class);
+    private static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private final LongSupplier nanoClock;
+    private final BiConsumer<String, String> others;
+    private long nextNanos;
+    private long suppressed;
+
+    /** @param others called for every rejection with the address (empty if unknown) and the reason */
+    PeerRejectionLog(LongSupplier nanoClock, BiConsumer<String, String> others) {
+        this.nanoClock = nanoClock;
+        this.others = others;
+        this.nextNanos = nanoClock.getAsLong();
+    }
+
+    /** @param address the peer's address, or null if the transport does not provide it */
+    void rejected(@Nullable SocketAddress address, String reason) {
+        others.accept(address instanceof InetSocketAddress from ? HostPortFormat.text(from) : "", reason);
+        write(address, reason);
+    }
+
+    private synchronized void write(@Nullable SocketAddress address, String reason) {
+        long now = nanoClock.getAsLong();
+        if (now - nextNanos < 0) {
+            suppressed++;
+            return;
+        }
+        log.warn("rejected a peer address={} reason={} refusedSinceLastLine={}", address, reason, suppressed);
+        nextNanos = now + INTERVAL_NANOS;
+        suppressed = 0;
+    }
+}

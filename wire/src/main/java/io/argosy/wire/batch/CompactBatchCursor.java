@@ -1,0 +1,129 @@
+package io.argosy.wire.batch;
+
+import java.nio.ByteBuffer;
+
+/**
+ * Iterates over the messages of a batch. Body positions refer to {@link CompactBatch#openBodies}, and attribute
+ * positions to {@link CompactBatch#bytes}. Not thread-safe.
+ */
+public final class CompactBatchCursor {
+
+    private final int count;
+    private final int uniformLength;
+    private final VarintReader lengths;
+    private final VarintReader attributes;
+    private final boolean hasAttributes;
+
+    private int ordinal = -1;
+    private int bodyPosition;
+    private int bodyLength;
+    private int propertiesPosition;
+    private int propertiesLength;
+    private int systemPosition;
+    private int systemLength;
+
+    CompactBatchCursor(CompactBatch batch) {
+        ByteBuffer bytes = batch.bytes();
+        VarintReader meta = new VarintReader(bytes, batch.metaPosition(), batch.bodiesPosition());
+        meta.skip(meta.next());
+        int lengthsEnd = meta.section(meta.next());
+        this.count = batch.count();
+        this.lengths = meta;
+        this.uniformLength = batch.uniform() ? meta.next() : -1;
+        this.hasAttributes = batch.hasAttributes();
+        this.attributes = new VarintReader(bytes, lengthsEnd, batch.bodiesPosition());
+    }
+
+    private CompactBatchCursor(CompactBatchCursor other) {
+        count = other.count;
+        uniformLength = other.uniformLength;
+        lengths = other.lengths.copy();
+        attributes = other.attributes.copy();
+        hasAttributes = other.hasAttributes;
+        ordinal = other.ordinal;
+        bodyPosition = other.bodyPosition;
+        bodyLength = other.bodyLength;
+        propertiesPosition = other.propertiesPosition;
+        propertiesLength = other.propertiesLength;
+        systemPosition = other.systemPosition;
+        systemLength = other.systemLength;
+    }
+
+    /** Returns an independent cursor at the same message. */
+    public CompactBatchCursor copy() {
+        return new CompactBatchCursor(this);
+    }
+
+    /** Advances to the next message, and returns false if there is none. */
+    public boolean next() {
+        if (ordinal + 1 >= count) {
+            return false;
+        }
+        ordinal++;
+        bodyPosition += bodyLength;
+        bodyLength = uniformLength >= 0 ? uniformLength : lengths.next();
+        if (hasAttributes) {
+            propertiesLength = attributes.next();
+            propertiesPosition = attributes.position();
+            attributes.skip(propertiesLength);
+            systemLength = attributes.next();
+            systemPosition = attributes.position();
+            attributes.skip(systemLength);
+        }
+        return true;
+    }
+
+    /**
+     * Advances to the message with the given index.
+     *
+     * @throws IllegalArgumentException if the cursor has already passed that message, or the index is out of range
+     */
+    public void moveTo(int target) {
+        if (target < ordinal || target < 0 || target >= count) {
+            throw new IllegalArgumentException("message " + target + " of " + count + " after " + ordinal);
+        }
+        if (uniformLength >= 0 && !hasAttributes) {
+            ordinal = target;
+            bodyPosition = target * uniformLength;
+            bodyLength = uniformLength;
+            return;
+        }
+        while (ordinal < target) {
+            next();
+        }
+    }
+
+    /** Returns the zero-based index of the current message in its batch. */
+    public int ordinal() {
+        return ordinal;
+    }
+
+    public int bodyPosition() {
+        return bodyPosition;
+    }
+
+    public int bodyLength() {
+        return bodyLength;
+    }
+
+    /** Returns the position of the {@code user_properties} entries, which is undefined if their length is 0. */
+    public int propertiesPosition() {
+        return propertiesPosition;
+    }
+
+    public int propertiesLength() {
+        return propertiesLength;
+    }
+
+    /**
+     * Returns the position of the {@code tag}, {@code keys} and {@code message_group} fields, which is undefined if
+     * their length is 0.
+     */
+    public int systemPosition() {
+        return systemPosition;
+    }
+
+    public int systemLength() {
+        return systemLength;
+    }
+}

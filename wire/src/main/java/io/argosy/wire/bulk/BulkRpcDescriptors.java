@@ -1,0 +1,26 @@
+package io.argosy.wire.bulk;
+
+import io.argosy.proto.v1.BulkGrpc;
+import io.argosy.proto.v1.ProduceResponse;
+import io.argosy.wire.grpc.IncomingMarshaller;
+import io.grpc.MethodDescriptor;
+
+/** The gRPC method descriptors of the {@code BulkTransfer} streaming service, with custom marshallers for each side. */
+public final class BulkRpcDescriptors {
+
+    /** The client's descriptor of the {@code Produce} method. */
+    public static final MethodDescriptor<OutboundProduceRequest, ProduceResponse> PRODUCE_CLIENT =
+            BulkGrpc.getProduceMethod().toBuilder(
+                            new OutboundProduceRequest.Marshaller(),
+                            BulkGrpc.getProduceMethod().getResponseMarshaller())
+                    .build();
+
+    /** The broker's descriptor of the {@code Produce} method. */
+    public static final MethodDescriptor<InboundProduceRequest, ProduceResponse> PRODUCE_SERVER =
+            BulkGrpc.getProduceMethod().toBuilder(
+                            new IncomingMarshaller<>(InboundProduceRequest::read),
+                            BulkGrpc.getProduceMethod().getResponseMarshaller())
+                    .build();
+
+    private BulkRpcDescriptors() {}
+}

@@ -1,0 +1,175 @@
+package io.argosy.wire.grpc;
+
+import io.argosy.wire.protocol.ServerStoppingException;
+import io.grpc.Context;
+import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.Status;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadPoolExecutor;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs the unary calls of a gRPC service on a dedicated, bounded thread pool. All connections of a process share the
+ * network threads, so disk I/O on those threads would delay Raft heartbeats, votes and replication.
+ */
+public final class BlockingRpcExecutor implements ServerInterceptor, AutoCloseable {
+
+    private static final Logger log = LoggerFactory.getLogger(BlockingRpcExecutor.class);
+
+    private static final long IDLE_SECONDS = 10;
+
+    private static final Context.Key<String> CALLER = Context.key("argosy-caller-of-threads");
+
+    /** The running and queued calls of one caller. Guarded by {@code shares}. */
+    private static final class CallerQueue {
+        private final Deque<Runnable> waiting = new ArrayDeque<>();
+        private int running;
+    }
+
+    private final ThreadPoolExecutor threads;
+    private final int waitingMax;
+    private final int share;
+    private final Map<String, CallerQueue> shares = new HashMap<>();
+    private final String refusal;
+
+    /**
+     * @param name the prefix of the thread names
+     * @param waitingMax the maximum number of queued calls; further calls are rejected
+     */
+    public BlockingRpcExecutor(String name, int count, int waitingMax) {
+        this.waitingMax = waitingMax;
+        this.share = Math.max(1, count / 2);
+        threads = DaemonThreads.pool(name, count, IDLE_SECONDS, new ArrayBlockingQueue<>(waitingMax));
+        refusal = count + " calls are in flight and " + waitingMax + (waitingMax == 1 ? " waits" : " wait")
+                + ": nothing was done, try again in a moment";
+    }
+
+    /**
+     * Returns a context that attributes calls to the given caller. One caller can use at most half of the threads, and
+     * its further calls queue behind those of other callers, so that its slow calls cannot starve them.
+     */
+    public static Context inShareOf(String caller, Context context) {
+        return context.withValue(CALLER, caller);
+    }
+
+    @Override
+    public <Q, A> ServerCall.Listener<Q> interceptCall(
+            ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+        if (!call.getMethodDescriptor().getType().clientSendsOneMessage()) {
+            throw new IllegalStateException(
+                    "not for streams: " + call.getMethodDescriptor().getFullMethodName());
+        }
+        return new SimpleForwardingServerCallListener<>(next.startCall(call, headers)) {
+            /** Moves the handler to the pool when the request is complete, which is when gRPC would run it. */
+            @Override
+            public void onHalfClose() {
+                try {
+                    execute(CALLER.get(), Context.current().wrap(() -> serve(call, super::onHalfClose)));
+                } catch (RejectedExecutionException e) {
+                    call.close(Status.RESOURCE_EXHAUSTED.withDescription(refusal), new Metadata());
+                }
+            }
+        };
+    }
+
+    /**
+     * Runs a task in the caller's share of the threads, as {@link #inShareOf} describes.
+     *
+     * @throws RejectedExecutionException if too many tasks wait
+     */
+    public void executeFor(String caller, Runnable task) {
+        execute(caller, task);
+    }
+
+    private void execute(@Nullable String caller, Runnable task) {
+        if (caller == null) {
+            threads.execute(task);
+            return;
+        }
+        synchronized (shares) {
+            CallerQueue own = shares.getOrDefault(caller, new CallerQueue());
+            if (own.running == share) {
+                if (own.waiting.size() == waitingMax) {
+                    throw new RejectedExecutionException();
+                }
+                own.waiting.add(task);
+                return;
+            }
+            threads.execute(() -> run(caller, task));
+            own.running++;
+            shares.put(caller, own);
+        }
+    }
+
+    private void run(String caller, Runnable task) {
+        try {
+            task.run();
+        } finally {
+            end(caller).ifPresent(next -> {
+                try {
+                    // The caller's next task queues behind the tasks of other callers.
+                    threads.execute(() -> run(caller, next));
+                } catch (RejectedExecutionException e) {
+                    if (!threads.isShutdown()) {
+                        run(caller, next); // The shared queue is full.
+                    }
+                }
+            });
+        }
+    }
+
+    /** Records that a task of the caller has ended, and returns the caller's next queued task. */
+    private Optional<Runnable> end(String caller) {
+        synchronized (shares) {
+            CallerQueue own = shares.get(caller);
+            if (own == null) {
+                return Optional.empty();
+            }
+            Runnable next = own.waiting.poll();
+            if (next == null && --own.running == 0) {
+                shares.remove(caller);
+            }
+            return Optional.ofNullable(next);
+        }
+    }
+
+    private static void serve(ServerCall<?, ?> call, Runnable handler) {
+        if (call.isCancelled()) {
+            return; // The call was canceled while it was queued.
+        }
+        try {
+            handler.run();
+        } catch (ServerStoppingException e) {
+            fail(call, Status.UNAVAILABLE.withDescription("the server is stopping"));
+        } catch (RuntimeException e) {
+            log.error("call failed method={}", call.getMethodDescriptor().getFullMethodName(), e);
+            fail(call, Status.INTERNAL.withDescription("see the server's log"));
+        }
+    }
+
+    private static void fail(ServerCall<?, ?> call, Status status) {
+        try {
+            call.close(status, new Metadata());
+        } catch (IllegalStateException e) {
+            log.debug("it had its answer before it failed", e);
+        }
+    }
+
+    /** Stops the threads and drops the queued calls. */
+    @Override
+    public void close() {
+        threads.shutdownNow();
+    }
+}

@@ -1,0 +1,99 @@
+package io.argosy.wire.grpc;
+
+import io.grpc.netty.shaded.io.netty.channel.Channel;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
+import io.grpc.netty.shaded.io.netty.channel.DefaultMaxMessagesRecvByteBufAllocator;
+import io.grpc.netty.shaded.io.netty.handler.codec.AdaptiveCumulator;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2ConnectionHandler;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Settings;
+import io.grpc.netty.shaded.io.netty.util.internal.AdaptiveCalculator;
+
+/**
+ * Switches an inbound connection from HTTP/2 frames of 16 KiB and socket reads of 64 KiB to {@link #FRAME_BYTES} for
+ * both. Netty buffers a whole frame before any limit on messages applies, so a server does this only for callers that
+ * it has authenticated.
+ */
+public final class Http2FrameSizeUpgrade {
+
+    public static final int FRAME_BYTES = 256 << 10;
+
+    /** The memory that an incomplete frame can retain: the frame, and the rest of its first and last read buffer. */
+    public static final int RETAINED_BYTES_MAX = 3 * FRAME_BYTES;
+
+    /** Shorter reads are copied together, so that a slow sender cannot retain one buffer for each byte. */
+    private static final int UNCOPIED_BYTES_MIN = 4 << 10;
+
+    private static final int DEFAULT_READ_BYTES_MAX = 64 << 10;
+
+    private final Channel channel;
+    private final Http2ConnectionHandler http2;
+
+    // Only the connection's thread uses these fields.
+    private AdaptiveCalculator readBytes = readsOfAtMost(DEFAULT_READ_BYTES_MAX);
+    private boolean enabled;
+
+    private Http2FrameSizeUpgrade(Channel channel, Http2ConnectionHandler http2) {
+        this.channel = channel;
+        this.http2 = http2;
+    }
+
+    /** Prepares a connection before its first read, at which Netty fixes how it sizes read buffers. */
+    public static Http2FrameSizeUpgrade prepare(Channel channel, Http2ConnectionHandler http2) {
+        Http2FrameSizeUpgrade frames = new Http2FrameSizeUpgrade(channel, http2);
+        channel.config().setRecvByteBufAllocator(frames.new ReadSizes());
+        return frames;
+    }
+
+    /** Enables large frames on a connection that has started a call. Any thread may call this, also repeatedly. */
+    public void enable() {
+        channel.eventLoop().execute(() -> {
+            ChannelHandlerContext context = channel.pipeline().context(http2);
+            if (enabled || context == null) {
+                return;
+            }
+            enabled = true;
+            readBytes = readsOfAtMost(FRAME_BYTES);
+            http2.setCumulator(new AdaptiveCumulator(UNCOPIED_BYTES_MIN));
+            // gRPC has no option for the frame size, but HTTP/2 allows a further SETTINGS frame at any time.
+            var unused = http2.encoder()
+                    .writeSettings(context, new Http2Settings().maxFrameSize(FRAME_BYTES), context.newPromise());
+            context.flush();
+        });
+    }
+
+    private static AdaptiveCalculator readsOfAtMost(int bytesMax) {
+        return new AdaptiveCalculator(64, 2 << 10, bytesMax);
+    }
+
+    /** Adapts the read buffer to the traffic as Netty's default does, but with an upper limit that can change. */
+    private final class ReadSizes extends DefaultMaxMessagesRecvByteBufAllocator {
+
+        ReadSizes() {
+            super(channel.metadata().defaultMaxMessagesPerRead());
+        }
+
+        @Override
+        @SuppressWarnings("deprecation") // Netty's interface returns the deprecated type.
+        public Handle newHandle() {
+            return new MaxMessageHandle() {
+                @Override
+                public int guess() {
+                    return readBytes.nextSize();
+                }
+
+                @Override
+                public void lastBytesRead(int bytes) {
+                    if (bytes == attemptedBytesRead()) {
+                        readBytes.record(bytes);
+                    }
+                    super.lastBytesRead(bytes);
+                }
+
+                @Override
+                public void readComplete() {
+                    readBytes.record(totalBytesRead());
+                }
+            };
+        }
+    }
+}

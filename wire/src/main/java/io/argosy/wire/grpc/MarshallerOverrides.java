@@ -1,0 +1,90 @@
+package io.argosy.wire.grpc;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
+import io.grpc.MethodDescriptor;
+import io.grpc.MethodDescriptor.Marshaller;
+import io.grpc.MethodDescriptor.PrototypeMarshaller;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerMethodDefinition;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.ServiceDescriptor;
+import java.util.List;
+import java.util.Map;
+
+/** Replaces the marshallers of generated gRPC methods and services. The wire format does not change. */
+public final class MarshallerOverrides {
+
+    private MarshallerOverrides() {}
+
+    /**
+     * Returns the method with an {@link AliasingMarshaller} for requests and responses. Callers should cache the
+     * result.
+     */
+    public static <Q, A> MethodDescriptor<Q, A> aliasing(MethodDescriptor<Q, A> method) {
+        return method.toBuilder(
+                        aliasing(method.getRequestMarshaller(), method),
+                        aliasing(method.getResponseMarshaller(), method))
+                .build();
+    }
+
+    /** Returns the method with raw bytes as requests and responses. Callers should cache the result. */
+    public static MethodDescriptor<ByteString, ByteString> raw(MethodDescriptor<?, ?> method) {
+        return method.toBuilder(RawBytesMarshaller.INSTANCE, RawBytesMarshaller.INSTANCE)
+                .build();
+    }
+
+    /** Returns the service with {@link AliasingMarshaller} on every method. */
+    public static ServerServiceDefinition aliasing(ServerServiceDefinition service) {
+        return withRawMethods(service, Map.of());
+    }
+
+    /**
+     * Returns the service with raw-byte handlers for some methods and {@link AliasingMarshaller} on the others.
+     *
+     * @param rawHandlers the raw-byte handlers, keyed by generated method descriptor
+     * @throws IllegalArgumentException if a handler is given for a method that the service lacks
+     */
+    public static ServerServiceDefinition withRawMethods(
+            ServerServiceDefinition service,
+            Map<MethodDescriptor<?, ?>, ServerCallHandler<ByteString, ByteString>> rawHandlers) {
+        var methods = service.getMethods().stream()
+                .map(method -> rawHandlers.containsKey(method.getMethodDescriptor())
+                        ? ServerMethodDefinition.create(
+                                raw(method.getMethodDescriptor()), rawHandlers.get(method.getMethodDescriptor()))
+                        : aliasing(method))
+                .toList();
+        for (MethodDescriptor<?, ?> method : rawHandlers.keySet()) {
+            if (service.getMethod(method.getFullMethodName()) == null) {
+                throw new IllegalArgumentException("no method " + method.getFullMethodName() + " in "
+                        + service.getServiceDescriptor().getName());
+            }
+        }
+        return withMethods(service, methods);
+    }
+
+    /** Returns a service with the name and schema of {@code service} and the given methods. */
+    static ServerServiceDefinition withMethods(
+            ServerServiceDefinition service, List<? extends ServerMethodDefinition<?, ?>> methods) {
+        ServiceDescriptor original = service.getServiceDescriptor();
+        ServiceDescriptor.Builder descriptor =
+                ServiceDescriptor.newBuilder(original.getName()).setSchemaDescriptor(original.getSchemaDescriptor());
+        methods.forEach(method -> descriptor.addMethod(method.getMethodDescriptor()));
+        ServerServiceDefinition.Builder rebound = ServerServiceDefinition.builder(descriptor.build());
+        methods.forEach(rebound::addMethod);
+        return rebound.build();
+    }
+
+    private static <Q, A> ServerMethodDefinition<Q, A> aliasing(ServerMethodDefinition<Q, A> method) {
+        return ServerMethodDefinition.create(aliasing(method.getMethodDescriptor()), method.getServerCallHandler());
+    }
+
+    @SuppressWarnings("unchecked") // The prototype is an instance of the marshaller's message class.
+    private static <T> Marshaller<T> aliasing(Marshaller<T> marshaller, MethodDescriptor<?, ?> method) {
+        if (marshaller instanceof PrototypeMarshaller<T> known
+                && known.getMessagePrototype() instanceof Message prototype) {
+            return (Marshaller<T>) new AliasingMarshaller<>(prototype);
+        }
+        throw new IllegalArgumentException(method.getFullMethodName() + " is not a protobuf method");
+    }
+}

@@ -1,0 +1,145 @@
+package io.argosy.wire.grpc;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.Descriptors.Descriptor;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Message;
+import com.google.protobuf.WireFormat;
+import io.grpc.MethodDescriptor;
+import io.grpc.MethodDescriptor.PrototypeMarshaller;
+import io.grpc.ServerMethodDefinition;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.Status;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Limits the number of objects that parsing a protobuf request creates. An empty nested message has two bytes on the
+ * wire and about fifty in memory, so the size limit of a request does not protect the heap. The check reads the bytes
+ * without creating objects.
+ */
+public final class ProtobufFieldLimit {
+
+    /** The maximum number of strings, nested messages and list elements in one request. */
+    public static final int FIELDS_MAX = 500_000;
+
+    /** The reason for a rejection. */
+    public static final String EXCEEDED =
+            "the request has more than " + FIELDS_MAX + " fields; split it into smaller requests";
+
+    /** A request of this size cannot exceed the limit. */
+    private static final int UNCHECKED_BYTES_MAX = 64 << 10;
+
+    /** A parser keeps an unknown field in a map entry with five lists. */
+    private static final int UNKNOWN_FIELD_WEIGHT = 8;
+
+    private static final int DEPTH_MAX = 100;
+
+    private ProtobufFieldLimit() {}
+
+    /** Returns whether the request has too many fields. Malformed bytes are left for the parser to reject. */
+    public static boolean isExceeded(Descriptor type, ByteString request) {
+        if (request.size() <= UNCHECKED_BYTES_MAX) {
+            return false;
+        }
+        Counter counter = new Counter(request.newCodedInput());
+        try {
+            counter.count(type, 0);
+            return counter.fields > FIELDS_MAX;
+        } catch (IOException malformed) {
+            return false; // The parser fails at the same byte, and the fields before it are within the limit.
+        }
+    }
+
+    /** Returns the service with the limit applied to every method whose requests gRPC parses. */
+    public static ServerServiceDefinition applyTo(ServerServiceDefinition service) {
+        List<? extends ServerMethodDefinition<?, ?>> methods =
+                service.getMethods().stream().map(method -> applyTo(method)).toList();
+        return MarshallerOverrides.withMethods(service, methods);
+    }
+
+    private static <Q, A> ServerMethodDefinition<Q, A> applyTo(ServerMethodDefinition<Q, A> method) {
+        MethodDescriptor<Q, A> descriptor = method.getMethodDescriptor();
+        if (descriptor.getRequestMarshaller() instanceof PrototypeMarshaller<Q> requests
+                && requests.getMessagePrototype() instanceof Message prototype) {
+            return ServerMethodDefinition.create(
+                    descriptor.toBuilder(
+                                    new CheckingMarshaller<>(requests, prototype.getDescriptorForType()),
+                                    descriptor.getResponseMarshaller())
+                            .build(),
+                    method.getServerCallHandler());
+        }
+        return method;
+    }
+
+    private record CheckingMarshaller<T>(PrototypeMarshaller<T> parser, Descriptor type)
+            implements PrototypeMarshaller<T> {
+
+        @Override
+        public @Nullable T getMessagePrototype() {
+            return parser.getMessagePrototype();
+        }
+
+        @Override
+        public Class<T> getMessageClass() {
+            return parser.getMessageClass();
+        }
+
+        @Override
+        public InputStream stream(T message) {
+            return parser.stream(message);
+        }
+
+        @Override
+        public T parse(InputStream stream) {
+            ByteString request = RawBytesMarshaller.INSTANCE.parse(stream);
+            if (isExceeded(type, request)) {
+                throw Status.INVALID_ARGUMENT.withDescription(EXCEEDED).asRuntimeException();
+            }
+            return parser.parse(RawBytesMarshaller.INSTANCE.stream(request));
+        }
+    }
+
+    private static final class Counter {
+
+        private final CodedInputStream in;
+        private long fields;
+
+        Counter(CodedInputStream in) {
+            this.in = in;
+        }
+
+        /** @param type null inside a group, whose fields are all unknown */
+        void count(@Nullable Descriptor type, int depth) throws IOException {
+            if (depth > DEPTH_MAX) {
+                throw new IOException("messages are nested too deeply");
+            }
+            while (fields <= FIELDS_MAX) {
+                int tag = in.readTag();
+                int wireType = WireFormat.getTagWireType(tag);
+                if (tag == 0 || wireType == WireFormat.WIRETYPE_END_GROUP) {
+                    return;
+                }
+                FieldDescriptor field = type == null ? null : type.findFieldByNumber(WireFormat.getTagFieldNumber(tag));
+                if (wireType == WireFormat.WIRETYPE_START_GROUP) {
+                    fields += UNKNOWN_FIELD_WEIGHT;
+                    count(null, depth + 1);
+                } else if (field == null || wireType != field.getLiteType().getWireType()) {
+                    fields += UNKNOWN_FIELD_WEIGHT; // Also a packed list, which becomes one array.
+                    in.skipField(tag);
+                } else if (field.getJavaType() == FieldDescriptor.JavaType.MESSAGE) {
+                    fields++;
+                    int outer = in.pushLimit(in.readRawVarint32());
+                    count(field.getMessageType(), depth + 1);
+                    in.popLimit(outer);
+                } else {
+                    fields += field.isRepeated() || wireType == WireFormat.WIRETYPE_LENGTH_DELIMITED ? 1 : 0;
+                    in.skipField(tag);
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,44 @@
+package io.argosy.wire.name;
+
+import java.net.InetSocketAddress;
+
+/** Formats and parses {@code host:port} addresses. An IPv6 host is enclosed in brackets, as in {@code [::1]:8081}. */
+public final class HostPortFormat {
+
+    private HostPortFormat() {}
+
+    public static String text(String host, int port) {
+        return (host.indexOf(':') >= 0 ? "[" + host + "]" : host) + ":" + port;
+    }
+
+    /** Formats the address with its original host string, without a DNS lookup. */
+    public static String text(InetSocketAddress address) {
+        return text(address.getHostString(), address.getPort());
+    }
+
+    /** Returns the text before the port, including any brackets, or an empty string if there is no port. */
+    public static String host(String address) {
+        return address.substring(0, Math.max(0, address.lastIndexOf(':')));
+    }
+
+    /**
+     * Parses {@code host:port} without resolving the host, so that each new connection resolves it again.
+     *
+     * @throws IllegalArgumentException if the text is not {@code host:port}
+     */
+    public static InetSocketAddress unresolved(String text) {
+        int colon = text.lastIndexOf(':');
+        String host = host(text);
+        if (host.startsWith("[") && host.endsWith("]")) {
+            host = host.substring(1, host.length() - 1);
+        }
+        try {
+            if (!host.isEmpty()) {
+                return InetSocketAddress.createUnresolved(host, Integer.parseInt(text.substring(colon + 1)));
+            }
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException("'" + text + "' is not host:port", e);
+        }
+        throw new IllegalArgumentException("'" + text + "' is not host:port");
+    }
+}

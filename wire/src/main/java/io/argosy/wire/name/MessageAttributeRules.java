@@ -1,0 +1,138 @@
+package io.argosy.wire.name;
+
+import io.argosy.proto.v2.Code;
+import java.util.Optional;
+import java.util.Set;
+
+/** Validates the tag, keys and user properties of a message (client-plane 5). Each rule has its own error code. */
+public final class MessageAttributeRules {
+
+    public static final int PROPERTIES_MAX = 128;
+
+    /** The maximum total size of the user properties, tag and keys. */
+    public static final int BYTES_MAX = 16 << 10;
+
+    /** The property names that RocketMQ servers use internally and reject as user properties. */
+    private static final Set<String> RESERVED_KEYS = Set.of(
+            "KEYS",
+            "TAGS",
+            "UNIQ_KEY",
+            "DELAY",
+            "RETRY_TOPIC",
+            "REAL_TOPIC",
+            "REAL_QID",
+            "TRAN_MSG",
+            "PGROUP",
+            "MIN_OFFSET",
+            "MAX_OFFSET",
+            "BUYER_ID",
+            "ORIGIN_MESSAGE_ID",
+            "TRANSFER_FLAG",
+            "CORRECTION_FLAG",
+            "MQ2_FLAG",
+            "RECONSUME_TIME",
+            "MSG_REGION",
+            "TRACE_ON",
+            "MAX_RECONSUME_TIMES",
+            "CONSUME_START_TIME",
+            "POP_CK",
+            "POP_CK_OFFSET",
+            "1ST_POP_TIME",
+            "TRAN_PREPARED_QUEUE_OFFSET",
+            "DUP_INFO",
+            "EXTEND_UNIQ_INFO",
+            "INSTANCE_ID",
+            "CORRELATION_ID",
+            "REPLY_TO_CLIENT",
+            "TTL",
+            "ARRIVE_TIME",
+            "PUSH_REPLY_TIME",
+            "CLUSTER",
+            "MSG_TYPE",
+            "INNER_MULTI_QUEUE_OFFSET",
+            "WAIT",
+            "__BORNHOST",
+            "BORN_TIMESTAMP",
+            "__CRC32#",
+            "TIMER_DELAY_MS",
+            "TIMER_DELAY_SEC",
+            "TIMER_DELAY_LEVEL",
+            "TIMER_DELIVER_MS",
+            "TIMER_ENQUEUE_MS",
+            "TIMER_DEQUEUE_MS",
+            "TIMER_ROLL_TIMES",
+            "TIMER_OUT_MS",
+            "TIMER_DEL_UNIQKEY",
+            DeadLetterProperties.ORIGIN_TOPIC,
+            DeadLetterProperties.ORIGIN_MESSAGE_ID);
+
+    private MessageAttributeRules() {}
+
+    /** A violated rule, with its error code and message. */
+    public record Violation(Code code, String reason) {
+
+        /** Returns the name of the code, for callers that do not depend on RocketMQ's types. */
+        public String codeName() {
+            return code.name();
+        }
+    }
+
+    public static Optional<Violation> tag(String tag) {
+        if (tag.isBlank()) {
+            return broken(Code.ILLEGAL_MESSAGE_TAG, "the tag is blank");
+        }
+        if (tag.indexOf('|') >= 0) {
+            return broken(Code.ILLEGAL_MESSAGE_TAG, "the tag contains |");
+        }
+        if (hasControlCharacter(tag)) {
+            return broken(Code.ILLEGAL_MESSAGE_TAG, "the tag contains a control character");
+        }
+        return Optional.empty();
+    }
+
+    public static Optional<Violation> key(String key) {
+        return key.isBlank() || hasControlCharacter(key)
+                ? broken(Code.ILLEGAL_MESSAGE_KEY, "a message key is blank or contains a control character")
+                : Optional.empty();
+    }
+
+    public static Optional<Violation> property(String name, String value) {
+        if (RESERVED_KEYS.contains(name)) {
+            return broken(Code.ILLEGAL_MESSAGE_PROPERTY_KEY, "user property " + name + " is reserved");
+        }
+        return hasControlCharacter(name) || hasControlCharacter(value)
+                ? broken(Code.ILLEGAL_MESSAGE_PROPERTY_KEY, "a user property contains a control character")
+                : Optional.empty();
+    }
+
+    /**
+     * Validates the number of user properties and the total size of the attributes.
+     *
+     * @param bytes the UTF-8 size of the user properties, tag and keys
+     */
+    public static Optional<Violation> sizes(int propertyCount, long bytes) {
+        if (propertyCount > PROPERTIES_MAX) {
+            return broken(
+                    Code.MESSAGE_PROPERTIES_TOO_LARGE,
+                    propertyCount + " user properties, at most " + PROPERTIES_MAX + " are allowed");
+        }
+        return bytes > BYTES_MAX
+                ? broken(
+                        Code.MESSAGE_PROPERTIES_TOO_LARGE,
+                        "user properties, tag and keys have " + bytes + " bytes, at most " + BYTES_MAX + " are allowed")
+                : Optional.empty();
+    }
+
+    public static boolean hasControlCharacter(String text) {
+        for (int i = 0; i < text.length(); i++) {
+            if (Character.isISOControl(text.charAt(i))) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private static Optional<Violation> broken(Code code, String reason) {
+        return Optional.of(new Violation(code, reason));
+    }
+}

@@ -1,0 +1,29 @@
+package io.argosy.wire.name;
+
+import java.util.regex.Pattern;
+
+/**
+ * Shell-quotes names for the commands that error messages suggest. Valid names can contain {@code |} and start with
+ * {@code -}.
+ */
+public final class ShellQuoting {
+
+    private static final Pattern PLAIN = Pattern.compile("[\\w@%+=:,./-]+");
+
+    /** Matches text that needs no escaping inside double quotes, which all shells support. */
+    private static final Pattern QUOTABLE = Pattern.compile("[^\"$`\\\\!]*");
+
+    private ShellQuoting() {}
+
+    public static String quote(String text) {
+        if (PLAIN.matcher(text).matches()) {
+            return text;
+        }
+        return QUOTABLE.matcher(text).matches() ? '"' + text + '"' : "'" + text.replace("'", "'\\''") + "'";
+    }
+
+    /** Quotes the last argument of a command, and puts {@code --} before a name that looks like an option. */
+    public static String quoteLast(String name) {
+        return (name.startsWith("-") ? "-- " : "") + quote(name);
+    }
+}

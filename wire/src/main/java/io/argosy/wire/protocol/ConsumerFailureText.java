@@ -1,0 +1,121 @@
+package io.argosy.wire.protocol;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnknownFieldSet;
+import io.argosy.proto.v2.ChangeInvisibleDurationRequest;
+import java.util.List;
+import java.util.regex.MatchResult;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Formats the reason for a consumer's negative acknowledgment: the exception's class and message, as one line of
+ * bounded length. The text is sent in an extension field of ChangeInvisibleDuration, which other servers ignore.
+ */
+public final class ConsumerFailureText {
+
+    public static final int CHARS_MAX = 300;
+
+    /**
+     * The maximum length of a failure kind. It is well below {@link #CHARS_MAX}, so that texts which were truncated at
+     * different points, because their numbers differ in length, still have the same kind.
+     */
+    private static final int KIND_CHARS_MAX = 200;
+
+    /** The number of the extension field, far from the numbers that the public protocol uses. */
+    private static final int FIELD = 7001;
+
+    /** The maximum number of causes to follow, because a cause chain can be cyclic. */
+    private static final int CAUSES_MAX = 16;
+
+    private static final String CUT = "...";
+
+    private static final Pattern CONTROL_CHARACTERS = Pattern.compile("\\p{Cc}+");
+
+    /** Matches a UUID, whose parts may have no digit, or any other word that contains a digit. */
+    private static final String NUMBER =
+            "(?:\\p{XDigit}{8}(?:-\\p{XDigit}{4}){3}-\\p{XDigit}{12}|[A-Za-z]*+\\d\\p{Alnum}*+)";
+
+    /** Matches a path up to whitespace, a closing quote or bracket, a comma or a semicolon. */
+    private static final String PATH = "[^\\s)\\]>'\",;]++";
+
+    /**
+     * Matches an exception name (group 1), which is kept even if it has digits, or numbers with their sign and
+     * separators, as in dates and amounts.
+     */
+    private static final Pattern VARYING = Pattern.compile(
+            "(?<!\\p{Alnum})(?:([A-Za-z][\\w.$]*(?:Exception|Error)\\b)|-?" + NUMBER + "(?:[-.,:/_]" + NUMBER + ")*)");
+
+    /** Matches an email address, the path of a URL after its host (group 1), or an absolute file path. */
+    private static final Pattern ADDRESS = Pattern.compile("[\\p{IsLatin}\\d._%+-]++@[\\w-]++(?:\\.[\\w-]++)++"
+            + "|(://[^\\s/]*+/)" + PATH + "|(?<![^\\s(\\['\"=])(?:/|[A-Za-z]:\\\\)" + PATH);
+
+    private ConsumerFailureText() {}
+
+    /** Describes an exception, and appends its root cause unless the message already includes it. */
+    public static String of(Throwable thrown) {
+        Throwable root = thrown;
+        for (int i = 0; i < CAUSES_MAX && root.getCause() != null; i++) {
+            root = root.getCause();
+        }
+        String text = words(thrown);
+        String cause = words(root);
+        return inOneLine(text.contains(cause) ? text : text + "; caused by " + cause);
+    }
+
+    private static String words(Throwable thrown) {
+        String message = thrown.getMessage();
+        return thrown.getClass().getName() + (message == null || message.isBlank() ? "" : ": " + message);
+    }
+
+    /** Adds the failure text to the request, unless the text is empty. */
+    public static void into(ChangeInvisibleDurationRequest.Builder request, String failure) {
+        if (!failure.isEmpty()) {
+            request.setUnknownFields(UnknownFieldSet.newBuilder()
+                    .addField(
+                            FIELD,
+                            UnknownFieldSet.Field.newBuilder()
+                                    .addLengthDelimited(ByteString.copyFromUtf8(failure))
+                                    .build())
+                    .build());
+        }
+    }
+
+    /** Returns the request's failure text, sanitized and truncated, or an empty string if it has none. */
+    public static String in(ChangeInvisibleDurationRequest request) {
+        List<ByteString> sent = request.getUnknownFields().getField(FIELD).getLengthDelimitedList();
+        if (sent.isEmpty()) {
+            return "";
+        }
+        ByteString bytes = sent.get(0);
+        // A character takes at most four bytes in UTF-8.
+        return inOneLine(
+                bytes.substring(0, Math.min(bytes.size(), 4 * (CHARS_MAX + 1))).toStringUtf8());
+    }
+
+    /**
+     * Returns the failure text with numbers, IDs and addresses replaced by {@code #}, so that similar failures compare
+     * equal.
+     */
+    public static String kind(String failure) {
+        String general = ADDRESS.matcher(failure).replaceAll("$1#");
+        return cut(VARYING.matcher(general).replaceAll(ConsumerFailureText::masked), KIND_CHARS_MAX);
+    }
+
+    private static String masked(MatchResult found) {
+        return found.group(1) == null ? "#" : Matcher.quoteReplacement(found.group());
+    }
+
+    /** Truncates the text and replaces control characters, which message properties must not contain. */
+    private static String inOneLine(String text) {
+        return CONTROL_CHARACTERS.matcher(cut(text, CHARS_MAX)).replaceAll(" ").strip();
+    }
+
+    private static String cut(String text, int charsMax) {
+        if (text.length() <= charsMax) {
+            return text;
+        }
+        int end = charsMax - CUT.length();
+        return text.substring(0, Character.isHighSurrogate(text.charAt(end - 1)) ? end - 1 : end) + CUT;
+    }
+}

@@ -1,0 +1,256 @@
+package io.argosy.wire.protocol;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.Descriptors.Descriptor;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Message;
+import io.argosy.proto.v1.CallsOuterClass;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.Resource;
+import io.argosy.proto.v2.Status;
+import io.argosy.wire.name.Namespaces;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * Adds the client's namespace to the topic and consumer group names in a request, so that handlers do not deal with
+ * namespaces. The messages in a request are not rewritten, because they are stored as sent.
+ */
+public final class RequestNamespaceResolver {
+
+    private static final int MESSAGES = 1;
+    private static final int TOPIC = 1;
+
+    /** The name fields of Argosy's extension requests, which carry the namespace only in the header. */
+    private static final Set<String> OWN_NAMES = Set.of("topic", "group");
+
+    /** For each protobuf message type, the fields that are names or contain names. */
+    private static final Map<Descriptor, List<FieldDescriptor>> FIELDS = new ConcurrentHashMap<>();
+
+    private RequestNamespaceResolver() {}
+
+    /**
+     * A request whose names include the namespace.
+     *
+     * @param isolated the client's namespace if it is isolated, and otherwise empty
+     * @param mixed whether the request refers to more than one namespace, which is invalid
+     */
+    public record Qualified<M>(M request, String isolated, boolean mixed) {
+
+        /** The error status for a request that refers to more than one namespace. */
+        public static final Status MIXED_NAMESPACES = Statuses.of(
+                Code.BAD_REQUEST, "the request names more than one namespace: send a request for each of them");
+    }
+
+    /**
+     * Qualifies the names in a serialized request.
+     *
+     * @param header the namespace in the call's headers; a namespace in the request takes precedence
+     */
+    public static Qualified<ByteString> in(
+            ClientRpcMethod method, ByteString request, String header, Namespaces namespaces) {
+        if (namespaces.isEmpty()) {
+            return new Qualified<>(request, "", false);
+        }
+        try {
+            boolean sends = method == ClientRpcMethod.SEND_MESSAGE || method == ClientRpcMethod.SEND_TOGETHER;
+            Qualified<String> ofMessages =
+                    sends ? ofMessages(request, header, namespaces) : new Qualified<>(header, header, false);
+            if (method == ClientRpcMethod.SEND_MESSAGE) {
+                return new Qualified<>(request, ofMessages.isolated, ofMessages.mixed);
+            }
+            Message sent = method.read(request);
+            Qualified<Message> named = in(sent, ofMessages.request, namespaces);
+            return new Qualified<>(
+                    named.request == sent ? request : named.request.toByteString(),
+                    named.isolated,
+                    named.mixed || ofMessages.mixed);
+        } catch (IOException e) {
+            return new Qualified<>(request, "", false); // The handler reports the malformed request.
+        }
+    }
+
+    /** Qualifies the names in a parsed request. */
+    @SuppressWarnings("unchecked") // A builder returns the type of the message that it was created from.
+    public static <M extends Message> Qualified<M> in(M request, String header, Namespaces namespaces) {
+        NameRewriter walk = new NameRewriter(header, namespaces);
+        Message.Builder named = request.toBuilder();
+        walk.through(named);
+        return new Qualified<>(
+                walk.changed ? (M) named.build() : request, namespaces.isolated(walk.namespace), walk.ofSeveral);
+    }
+
+    /**
+     * Returns the namespace that the client specifies, whether isolated or not, or an empty string if it specifies
+     * none.
+     */
+    public static String namespace(Message request, String header) {
+        NameRewriter walk = new NameRewriter(header, Namespaces.NONE);
+        walk.through(request.toBuilder());
+        return walk.namespace;
+    }
+
+    /**
+     * Returns the namespace of the first message in a send request, and whether other messages differ. Reads only the
+     * topic of each message and skips the rest, which can be large.
+     */
+    private static Qualified<String> ofMessages(ByteString request, String header, Namespaces namespaces)
+            throws IOException {
+        CodedInputStream in = request.newCodedInput();
+        if (!find(in, MESSAGES)) {
+            return new Qualified<>(header, namespaces.isolated(header), false);
+        }
+        String first = ofNextMessage(in, header);
+        String apart = namespaces.isolated(first);
+        boolean ofSeveral = false;
+        while (find(in, MESSAGES)) {
+            ofSeveral |= !namespaces.isolated(ofNextMessage(in, header)).equals(apart);
+        }
+        return new Qualified<>(first, apart, ofSeveral);
+    }
+
+    private static String ofNextMessage(CodedInputStream in, String header) throws IOException {
+        int outside = in.pushLimit(in.readRawVarint32());
+        String own = find(in, TOPIC) ? lastString(in, Resource.RESOURCE_NAMESPACE_FIELD_NUMBER) : "";
+        in.skipRawBytes(in.getBytesUntilLimit());
+        in.popLimit(outside);
+        return own.isEmpty() ? header : own;
+    }
+
+    /** Returns the topic of the first message of a SendMessage request without parsing the request; empty if it has none. */
+    public static String topicOfSend(ByteString request) throws IOException {
+        CodedInputStream in = request.newCodedInput();
+        if (!find(in, MESSAGES)) {
+            return "";
+        }
+        in.pushLimit(in.readRawVarint32());
+        return find(in, TOPIC) ? lastString(in, Resource.NAME_FIELD_NUMBER) : "";
+    }
+
+    /** Reads a nested message, and returns one of its string fields. */
+    private static String lastString(CodedInputStream in, int field) throws IOException {
+        int outside = in.pushLimit(in.readRawVarint32());
+        String text = "";
+        while (find(in, field)) {
+            text = in.readStringRequireUtf8();
+        }
+        in.popLimit(outside);
+        return text;
+    }
+
+    /** Advances to the next field with the given number, and returns false if there is none. */
+    private static boolean find(CodedInputStream in, int field) throws IOException {
+        for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+            if (tag >>> 3 == field) {
+                return true;
+            }
+            in.skipField(tag);
+        }
+        return false;
+    }
+
+    private static List<FieldDescriptor> fields(Descriptor type) {
+        List<FieldDescriptor> known = FIELDS.get(type);
+        if (known == null) {
+            known = new ArrayList<>();
+            for (FieldDescriptor field : type.getFields()) {
+                if (isName(field) || holdsNames(field)) {
+                    known.add(field);
+                }
+            }
+            FIELDS.put(type, List.copyOf(known));
+        }
+        return known;
+    }
+
+    private static boolean isName(FieldDescriptor field) {
+        return field.getJavaType() == FieldDescriptor.JavaType.STRING
+                && field.getFile().equals(CallsOuterClass.getDescriptor())
+                && OWN_NAMES.contains(field.getName());
+    }
+
+    private static boolean holdsNames(FieldDescriptor field) {
+        if (field.getJavaType() != FieldDescriptor.JavaType.MESSAGE) {
+            return false;
+        }
+        Descriptor type = field.getMessageType();
+        return type.equals(Resource.getDescriptor())
+                || (!type.equals(io.argosy.proto.v2.Message.getDescriptor())
+                        && !fields(type).isEmpty());
+    }
+
+    /** Traverses one request and qualifies its names. */
+    private static final class NameRewriter {
+
+        private final Namespaces namespaces;
+        private final String header;
+        private String namespace;
+        private boolean changed;
+        private boolean ofSeveral;
+
+        NameRewriter(String header, Namespaces namespaces) {
+            this.header = header;
+            this.namespace = header;
+            this.namespaces = namespaces;
+        }
+
+        void through(Message.Builder builder) {
+            for (FieldDescriptor field : fields(builder.getDescriptorForType())) {
+                if (field.isRepeated()) {
+                    for (int i = 0; i < builder.getRepeatedFieldCount(field); i++) {
+                        Object before = builder.getRepeatedField(field, i);
+                        Object after = named(before);
+                        if (after != before) {
+                            builder.setRepeatedField(field, i, after);
+                        }
+                    }
+                } else if (isName(field) || builder.hasField(field)) {
+                    Object before = builder.getField(field);
+                    Object after = named(before);
+                    if (after != before) {
+                        builder.setField(field, after);
+                    }
+                }
+            }
+        }
+
+        private Object named(Object value) {
+            if (value instanceof String name) {
+                return changed(name, namespaces.full(header, name));
+            }
+            if (value instanceof Resource resource) {
+                return named(resource);
+            }
+            boolean before = changed;
+            changed = false;
+            Message.Builder inner = ((Message) value).toBuilder();
+            through(inner);
+            Object after = changed ? inner.build() : value;
+            changed |= before;
+            return after;
+        }
+
+        private Resource named(Resource resource) {
+            String own = resource.getResourceNamespace().isEmpty() ? header : resource.getResourceNamespace();
+            if (!own.isEmpty()) {
+                // Some clients set the namespace on only some of the resources in a request.
+                ofSeveral |= !namespace.isEmpty() && !namespaces.isolated(own).equals(namespaces.isolated(namespace));
+                namespace = own;
+            }
+            String full = changed(resource.getName(), namespaces.full(own, resource.getName()));
+            return full.equals(resource.getName())
+                    ? resource
+                    : resource.toBuilder().setName(full).build();
+        }
+
+        private String changed(String before, String after) {
+            changed |= !after.equals(before);
+            return after;
+        }
+    }
+}

@@ -1,0 +1,73 @@
+package io.argosy.wire.route;
+
+import com.google.protobuf.ByteString;
+import io.argosy.proto.v1.ClusterGrpc;
+import io.argosy.proto.v1.DescribeClusterRequest;
+import io.argosy.proto.v1.DescribeClusterResponse;
+import io.argosy.proto.v1.GroupView;
+import io.argosy.proto.v1.RefusedReplica;
+import io.argosy.proto.v1.ReplicaView;
+import io.argosy.wire.name.HostPortFormat;
+import io.argosy.wire.route.RouteSource.BrokerGroup;
+import io.argosy.wire.route.RouteSource.RejectedReplica;
+import io.argosy.wire.route.RouteSource.Replica;
+import io.grpc.stub.StreamObserver;
+import java.nio.ByteBuffer;
+import java.util.UUID;
+
+/**
+ * Serves DescribeCluster, which reports the replicas and the leader of each broker group to tools and the Argosy Java
+ * client.
+ */
+public final class DescribeClusterService extends ClusterGrpc.ClusterImplBase {
+
+    private final RouteSource source;
+
+    public DescribeClusterService(RouteSource source) {
+        this.source = source;
+    }
+
+    @Override
+    public void describeCluster(DescribeClusterRequest request, StreamObserver<DescribeClusterResponse> answer) {
+        DescribeClusterResponse.Builder response = DescribeClusterResponse.newBuilder();
+        for (BrokerGroup group : source.groups()) {
+            response.addGroups(view(group).setBatchVersion(source.batchVersion(group.name())));
+        }
+        for (RejectedReplica refused : source.rejected()) {
+            response.addRefused(RefusedReplica.newBuilder()
+                    .setGroupName(refused.groupName())
+                    .setGroupUuid(bytes(refused.groupUuid()))
+                    .setReplicaId(refused.replica().id())
+                    .setClientAddress(refused.replica().clientHost() + ":"
+                            + refused.replica().clientPort())
+                    .setAdminAddress(refused.replica().adminAddress())
+                    .setReason(refused.reason()));
+        }
+        answer.onNext(response.build());
+        answer.onCompleted();
+    }
+
+    private static GroupView.Builder view(BrokerGroup group) {
+        GroupView.Builder view = GroupView.newBuilder()
+                .setName(group.name())
+                .setTerm(group.term())
+                .setLeaving(group.leaving())
+                .setLeaderId(group.leader().orElse(0));
+        group.groupUuid().ifPresent(uuid -> view.setGroupUuid(bytes(uuid)));
+        for (Replica replica : group.replicas()) {
+            view.addReplicas(ReplicaView.newBuilder()
+                    .setReplicaId(replica.id())
+                    .setClientAddress(HostPortFormat.text(replica.clientHost(), replica.clientPort()))
+                    .setAdminAddress(replica.adminAddress())
+                    .setConnected(replica.connected()));
+        }
+        return view;
+    }
+
+    /** Encodes a UUID as 16 bytes, most significant first. */
+    public static ByteString bytes(UUID uuid) {
+        ByteBuffer buffer = ByteBuffer.allocate(2 * Long.BYTES);
+        buffer.putLong(uuid.getMostSignificantBits()).putLong(uuid.getLeastSignificantBits());
+        return ByteString.copyFrom(buffer.flip());
+    }
+}

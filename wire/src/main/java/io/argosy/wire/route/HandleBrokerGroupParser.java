@@ -1,0 +1,67 @@
+package io.argosy.wire.route;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.nio.ByteBuffer;
+import java.util.Base64;
+import java.util.Optional;
+
+/**
+ * Extracts the issuing broker group from a receipt handle, recall handle or transaction ID. Clients may send a handle
+ * to any server, but only the issuing group validates it and interprets the rest.
+ */
+public final class HandleBrokerGroupParser {
+
+    /**
+     * The number of distinct marks. The field's top bit stays unused, because older brokers read it as the sign of a
+     * timestamp.
+     */
+    private static final int MARKS = (1 << 19) - 1;
+
+    private static final int RECEIPT_BYTES = 50;
+    private static final int RECEIPT_MARK_AT = 38;
+    /** The bit position of the mark in its 8-byte field. The lower bits are a timestamp. */
+    private static final int RECEIPT_MARK_SHIFT = 44;
+
+    private static final int WAITING_NAME_AT = 21;
+
+    private HandleBrokerGroupParser() {}
+
+    /** Returns the 64-bit FNV-1a hash of a name, which is stable across versions and machines. */
+    public static long hashOf(String name) {
+        long hash = 0xcbf29ce484222325L;
+        for (byte b : name.getBytes(UTF_8)) {
+            hash = (hash ^ (b & 0xff)) * 0x100000001b3L;
+        }
+        return hash;
+    }
+
+    /** Returns the nonzero number that identifies a broker group in receipt handles. */
+    public static int mark(String brokerGroup) {
+        return 1 + (int) Long.remainderUnsigned(hashOf(brokerGroup), MARKS);
+    }
+
+    /** Returns the broker group mark in a receipt handle, or 0 if the handle is invalid or from an older broker. */
+    public static int ofReceipt(String handle) {
+        return decoded(handle)
+                .filter(bytes -> bytes.length == RECEIPT_BYTES)
+                .map(bytes -> (int) (ByteBuffer.wrap(bytes).getLong(RECEIPT_MARK_AT) >>> RECEIPT_MARK_SHIFT))
+                .orElse(0);
+    }
+
+    /** Returns the broker group name in a recall handle or transaction ID. */
+    public static Optional<String> ofPending(String handle) {
+        return decoded(handle)
+                .filter(bytes -> bytes.length > WAITING_NAME_AT
+                        && bytes.length > WAITING_NAME_AT + (bytes[WAITING_NAME_AT] & 0xff))
+                .map(bytes -> new String(bytes, WAITING_NAME_AT + 1, bytes[WAITING_NAME_AT] & 0xff, UTF_8));
+    }
+
+    private static Optional<byte[]> decoded(String handle) {
+        try {
+            return Optional.of(Base64.getUrlDecoder().decode(handle));
+        } catch (IllegalArgumentException notBase64) {
+            return Optional.empty();
+        }
+    }
+}

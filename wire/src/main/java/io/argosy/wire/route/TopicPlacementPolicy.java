@@ -1,0 +1,64 @@
+package io.argosy.wire.route;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+
+/**
+ * Chooses the broker groups of a new topic and the number of queues in each. Tools, name servers and brokers must reach
+ * the same result independently, so the hash must never change.
+ */
+public final class TopicPlacementPolicy {
+    private TopicPlacementPolicy() {}
+
+    /**
+     * Returns the broker groups in order of preference for the topic (rendezvous hashing). Each group comes first for
+     * an equal share of topic names, and removing a group does not reorder the others.
+     *
+     * @param topic the full topic name, including its namespace
+     */
+    public static <G> List<G> order(String topic, Collection<G> groups, Function<G, String> name) {
+        return groups.stream()
+                .sorted(Comparator.<G>comparingLong(group -> hash(topic, name.apply(group)))
+                        .thenComparing(name))
+                .toList();
+    }
+
+    /** Divides the queues evenly among the broker groups. The first groups get the remainder. */
+    public static List<Integer> shares(int queues, int groups) {
+        return IntStream.range(0, groups)
+                .mapToObj(group -> queues / groups + (group < queues % groups ? 1 : 0))
+                .toList();
+    }
+
+    /**
+     * Returns the queue count of each broker group after the topic grows to the given total. Each new queue goes to the
+     * group with the fewest, and no group loses a queue.
+     */
+    public static List<Integer> grown(List<Integer> shares, int queues) {
+        List<Integer> grown = new ArrayList<>(shares);
+        for (int sum = shares.stream().mapToInt(Integer::intValue).sum(); sum < queues; sum++) {
+            int fewest = Collections.min(grown);
+            grown.set(grown.indexOf(fewest), fewest + 1);
+        }
+        return List.copyOf(grown);
+    }
+
+    /**
+     * Hashes with FNV-1a followed by the SplitMix64 finalizer, because broker group names often differ in only one bit.
+     */
+    private static long hash(String topic, String group) {
+        String both = topic + '\0' + group;
+        long hash = 0xcbf29ce484222325L;
+        for (int i = 0; i < both.length(); i++) {
+            hash = (hash ^ both.charAt(i)) * 0x100000001b3L;
+        }
+        hash = (hash ^ (hash >>> 30)) * 0xbf58476d1ce4e5b9L;
+        hash = (hash ^ (hash >>> 27)) * 0x94d049bb133111ebL;
+        return hash ^ (hash >>> 31);
+    }
+}

@@ -1,0 +1,76 @@
+package io.argosy.wire.text;
+
+import static java.nio.charset.StandardCharsets.UTF_16BE;
+import static java.nio.charset.StandardCharsets.UTF_16LE;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.Charset;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+
+/** Decodes text files that were saved with a byte order mark, as by Notepad, or in UTF-16, as by PowerShell. */
+public final class TextFileDecoder {
+
+    private static final String MARK = "\uFEFF";
+    private static final byte[] UTF_8_MARK = MARK.getBytes(UTF_8);
+
+    private TextFileDecoder() {}
+
+    /** @throws IOException if the file cannot be read or is not text */
+    public static String read(Path file) throws IOException {
+        return decoded(toUtf8(Files.readAllBytes(file)), UTF_8)
+                .filter(text -> text.indexOf(0) < 0)
+                .orElseThrow(() -> new IOException("it is not UTF-8 text; save it again in that encoding"));
+    }
+
+    /**
+     * Converts the bytes to UTF-8 without a byte order mark. Binary data and other encodings are returned unchanged.
+     */
+    public static byte[] toUtf8(byte[] saved) {
+        int mark = UTF_8_MARK.length;
+        if (saved.length >= mark && Arrays.equals(saved, 0, mark, UTF_8_MARK, 0, mark)) {
+            return Arrays.copyOfRange(saved, mark, saved.length);
+        }
+        for (Charset order : List.of(UTF_16LE, UTF_16BE)) {
+            Optional<String> text = decoded(saved, order).filter(TextFileDecoder::isMostlyAscii);
+            if (text.isPresent()) {
+                return text.get().replaceFirst("^" + MARK, "").getBytes(UTF_8);
+            }
+        }
+        return saved;
+    }
+
+    /** Removes the byte order mark from UTF-8 text, or adds the mark if the text has none. */
+    public static byte[] toggleBom(byte[] text) {
+        int mark = UTF_8_MARK.length;
+        return text.length > mark && Arrays.equals(text, 0, mark, UTF_8_MARK, 0, mark)
+                ? Arrays.copyOfRange(text, mark, text.length)
+                : ByteBuffer.allocate(mark + text.length)
+                        .put(UTF_8_MARK)
+                        .put(text)
+                        .array();
+    }
+
+    /**
+     * Returns whether the decoded text is mostly ASCII, as secrets and keys are. Almost any bytes are valid UTF-16, and
+     * random bytes can start like a byte order mark.
+     */
+    private static boolean isMostlyAscii(String text) {
+        return 2 * text.chars().filter(c -> c > 0 && c < 0x80).count() > text.length();
+    }
+
+    private static Optional<String> decoded(byte[] bytes, Charset charset) {
+        try {
+            return Optional.of(
+                    charset.newDecoder().decode(ByteBuffer.wrap(bytes)).toString());
+        } catch (CharacterCodingException other) {
+            return Optional.empty();
+        }
+    }
+}

@@ -1,0 +1,167 @@
+package io.argosy.wire.tls;
+
+import io.grpc.netty.shaded.io.netty.util.NetUtil;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.security.GeneralSecurityException;
+import java.security.KeyPair;
+import java.security.MessageDigest;
+import java.security.PrivateKey;
+import java.security.PublicKey;
+import java.security.SecureRandom;
+import java.security.cert.CertificateParsingException;
+import java.security.cert.X509Certificate;
+import java.security.interfaces.ECKey;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * A certificate authority (CA) that issues server and user certificates. The certificates have all the extensions that
+ * strict clients, such as Python's, require.
+ *
+ * @param key the CA's private key
+ * @param certificate the CA certificate that clients and servers trust
+ */
+public record CertificateAuthority(PrivateKey key, X509Certificate certificate) {
+
+    /** The time by which certificates are backdated, because a client's clock may be behind. */
+    private static final Duration BACKDATED = Duration.ofDays(1);
+
+    private static final String NAME = "Argosy";
+
+    private static final String SUBJECT_KEY = "2.5.29.14";
+    private static final String KEY_USAGE = "2.5.29.15";
+    private static final String BASIC_CONSTRAINTS = "2.5.29.19";
+    private static final String AUTHORITY_KEY = "2.5.29.35";
+    private static final String EXTENDED_KEY_USAGE = "2.5.29.37";
+    private static final String SERVER = "1.3.6.1.5.5.7.3.1";
+    private static final String CLIENT = "1.3.6.1.5.5.7.3.2";
+
+    private static final int KEY_BYTES = 20;
+    private static final int KEY_ID_TAG = 0x80;
+
+    /** An issued certificate and its private key. */
+    public record IssuedCertificate(PrivateKey key, X509Certificate certificate) {}
+
+    /**
+     * Loads an existing CA from PEM files.
+     *
+     * @throws GeneralSecurityException if the files are invalid or the key is not an EC key
+     */
+    public static CertificateAuthority read(PemFiles files) throws IOException, GeneralSecurityException {
+        PemFiles.Content content = files.read();
+        if (!(content.key() instanceof ECKey)) {
+            throw new GeneralSecurityException(
+                    "the key in " + files.key() + " is not an EC key, which is required for signing");
+        }
+        return new CertificateAuthority(content.key(), content.chain().get(0));
+    }
+
+    /** @throws GeneralSecurityException if this JDK lacks elliptic curves */
+    public static CertificateAuthority create(Instant now, Duration valid, SecureRandom random)
+            throws GeneralSecurityException {
+        return create(NAME, now, valid, random);
+    }
+
+    /** Creates a CA with the given common name. */
+    public static CertificateAuthority create(String name, Instant now, Duration valid, SecureRandom random)
+            throws GeneralSecurityException {
+        KeyPair keys = CertificateWriter.newKeys(random);
+        List<byte[]> extensions = List.of(
+                CertificateWriter.critical(BASIC_CONSTRAINTS, DerEncoder.sequence(DerEncoder.yes())),
+                // The key usages are keyCertSign and cRLSign.
+                CertificateWriter.critical(KEY_USAGE, DerEncoder.bits(1, new byte[] {0x06})),
+                CertificateWriter.extension(SUBJECT_KEY, DerEncoder.octets(keyId(keys.getPublic()))));
+        return new CertificateAuthority(
+                keys.getPrivate(),
+                new CertificateWriter(name, keys.getPublic(), name, now.minus(BACKDATED), now.plus(valid), extensions)
+                        .sign(keys.getPrivate(), random));
+    }
+
+    /**
+     * @param host the name or address at which clients reach the server; the certificate is also valid for localhost
+     */
+    public IssuedCertificate forServer(String host, Instant now, Duration valid, SecureRandom random)
+            throws GeneralSecurityException {
+        byte[][] names = Stream.of(host, "localhost", "127.0.0.1")
+                .distinct()
+                .map(CertificateAuthority::alternativeName)
+                .toArray(byte[][]::new);
+        return issue(
+                host,
+                List.of(SERVER, CLIENT), // The servers of a cluster are also each other's clients.
+                List.of(CertificateWriter.extension(
+                        SelfSignedCertificate.ALTERNATIVE_NAMES, DerEncoder.sequence(names))),
+                now,
+                valid,
+                random);
+    }
+
+    /**
+     * Returns whether {@link #forServer} issued the certificate, in which case its common name is a host and not a
+     * user.
+     */
+    static boolean isForServer(X509Certificate certificate) {
+        try {
+            List<String> purposes = certificate.getExtendedKeyUsage();
+            Collection<List<?>> names = certificate.getSubjectAlternativeNames();
+            return purposes != null
+                    && purposes.contains(SERVER)
+                    && names != null
+                    && names.stream().anyMatch(name -> name.get(1).equals("localhost"))
+                    && names.stream().anyMatch(name -> name.get(1).equals("127.0.0.1"));
+        } catch (CertificateParsingException e) {
+            return false; // The handshake has already rejected a malformed certificate.
+        }
+    }
+
+    private static byte[] alternativeName(String host) {
+        byte[] address = NetUtil.createByteArrayFromIpAddressString(host);
+        return address == null
+                ? DerEncoder.tagged(SelfSignedCertificate.DNS_NAME_TAG, host.getBytes(StandardCharsets.US_ASCII))
+                : DerEncoder.tagged(SelfSignedCertificate.IP_ADDRESS_TAG, address);
+    }
+
+    /** Issues a client certificate that authenticates as the given user. */
+    public IssuedCertificate forUser(String name, Instant now, Duration valid, SecureRandom random)
+            throws GeneralSecurityException {
+        return issue(name, List.of(CLIENT), List.of(), now, valid, random);
+    }
+
+    private IssuedCertificate issue(
+            String name, List<String> purposes, List<byte[]> more, Instant now, Duration valid, SecureRandom random)
+            throws GeneralSecurityException {
+        KeyPair keys = CertificateWriter.newKeys(random);
+        String issuer = UserCertTrustManager.commonName(certificate).orElse(NAME);
+        List<byte[]> extensions = Stream.concat(
+                        Stream.of(
+                                CertificateWriter.critical(BASIC_CONSTRAINTS, DerEncoder.sequence()),
+                                // The key usage is digitalSignature, which is all that a modern TLS handshake needs.
+                                CertificateWriter.critical(KEY_USAGE, DerEncoder.bits(7, new byte[] {(byte) 0x80})),
+                                CertificateWriter.extension(
+                                        EXTENDED_KEY_USAGE,
+                                        DerEncoder.sequence(purposes.stream()
+                                                .map(DerEncoder::identifier)
+                                                .toArray(byte[][]::new))),
+                                CertificateWriter.extension(SUBJECT_KEY, DerEncoder.octets(keyId(keys.getPublic()))),
+                                CertificateWriter.extension(
+                                        AUTHORITY_KEY,
+                                        DerEncoder.sequence(
+                                                DerEncoder.tagged(KEY_ID_TAG, keyId(certificate.getPublicKey()))))),
+                        more.stream())
+                .toList();
+        return new IssuedCertificate(
+                keys.getPrivate(),
+                new CertificateWriter(name, keys.getPublic(), issuer, now.minus(BACKDATED), now.plus(valid), extensions)
+                        .sign(key, random));
+    }
+
+    /** Returns the key identifier, which is a truncated SHA-256 hash of the key (RFC 7093, section 2). */
+    private static byte[] keyId(PublicKey key) throws GeneralSecurityException {
+        return Arrays.copyOf(MessageDigest.getInstance("SHA-256").digest(key.getEncoded()), KEY_BYTES);
+    }
+}

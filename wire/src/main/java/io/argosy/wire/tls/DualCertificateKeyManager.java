@@ -1,0 +1,129 @@
+package io.argosy.wire.tls;
+
+import io.grpc.netty.shaded.io.netty.handler.ssl.DelegatingSslContext;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.security.Principal;
+import java.security.PrivateKey;
+import java.security.cert.X509Certificate;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.Supplier;
+import javax.net.ssl.ExtendedSSLSession;
+import javax.net.ssl.SNIHostName;
+import javax.net.ssl.SNIServerName;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.X509ExtendedKeyManager;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A key manager that presents either the cluster certificate or a CA-issued certificate. A server presents the kind
+ * that the caller requests through SNI, and a caller presents the kind that the server can verify.
+ */
+final class DualCertificateKeyManager extends X509ExtendedKeyManager {
+
+    enum Kind {
+        MARKED("marked.argosy.internal"),
+        ISSUED("issued.argosy.internal");
+
+        private final String name;
+
+        Kind(String name) {
+            this.name = name;
+        }
+
+        /**
+         * Returns a client context whose connections request this kind through SNI. Servers with a single certificate
+         * ignore the request.
+         */
+        SslContext requestedBy(SslContext client) {
+            return new DelegatingSslContext(client) {
+                @Override
+                protected void initEngine(SSLEngine engine) {
+                    SSLParameters parameters = engine.getSSLParameters();
+                    parameters.setServerNames(List.of(new SNIHostName(name)));
+                    engine.setSSLParameters(parameters);
+                }
+            };
+        }
+
+        private boolean isRequestedIn(SSLEngine engine) {
+            try {
+                return engine.getHandshakeSession() instanceof ExtendedSSLSession session
+                        && session.getRequestedServerNames().stream()
+                                .map(SNIServerName::getEncoded)
+                                .anyMatch(asked -> new String(asked, StandardCharsets.US_ASCII).equals(name));
+            } catch (IllegalArgumentException notAHostName) {
+                // The RocketMQ Go client sends the address list of a broker group as the server name.
+                return false;
+            }
+        }
+    }
+
+    private final Supplier<PemFiles.Content> marked;
+    private final PemFiles.Content issued;
+    private final Kind defaultKind;
+
+    /** @param defaultKind the kind that a server presents to callers that request neither kind */
+    DualCertificateKeyManager(Supplier<PemFiles.Content> marked, PemFiles.Content issued, Kind defaultKind) {
+        this.marked = marked;
+        this.issued = issued;
+        this.defaultKind = defaultKind;
+    }
+
+    private PemFiles.Content of(String alias) {
+        return Kind.valueOf(alias) == Kind.MARKED ? marked.get() : issued;
+    }
+
+    @Override
+    public @Nullable String chooseEngineServerAlias(String keyType, Principal @Nullable [] issuers, SSLEngine engine) {
+        Kind kind = Kind.MARKED.isRequestedIn(engine)
+                ? Kind.MARKED
+                : Kind.ISSUED.isRequestedIn(engine) ? Kind.ISSUED : defaultKind;
+        String algorithm = of(kind.name()).chain().get(0).getPublicKey().getAlgorithm();
+        return algorithm.equals(keyType) ? kind.name() : null;
+    }
+
+    @Override
+    public String chooseEngineClientAlias(String[] keyTypes, Principal @Nullable [] issuers, SSLEngine engine) {
+        boolean canCheck = issuers != null
+                && issued.chain().stream()
+                        .map(X509Certificate::getIssuerX500Principal)
+                        .anyMatch(Arrays.asList(issuers)::contains);
+        return (canCheck ? Kind.ISSUED : Kind.MARKED).name();
+    }
+
+    @Override
+    public X509Certificate[] getCertificateChain(String alias) {
+        return of(alias).certificates();
+    }
+
+    @Override
+    public PrivateKey getPrivateKey(String alias) {
+        return of(alias).key();
+    }
+
+    // An SSLEngine never calls the following methods.
+
+    @Override
+    public String[] getClientAliases(String keyType, Principal @Nullable [] issuers) {
+        return new String[] {Kind.MARKED.name(), Kind.ISSUED.name()};
+    }
+
+    @Override
+    public String[] getServerAliases(String keyType, Principal @Nullable [] issuers) {
+        return getClientAliases(keyType, issuers);
+    }
+
+    @Override
+    public String chooseClientAlias(String[] keyTypes, Principal @Nullable [] issuers, @Nullable Socket socket) {
+        throw new UnsupportedOperationException("for engines only");
+    }
+
+    @Override
+    public String chooseServerAlias(String keyType, Principal @Nullable [] issuers, @Nullable Socket socket) {
+        throw new UnsupportedOperationException("for engines only");
+    }
+}

@@ -1,0 +1,24 @@
+package io.argosy.wire.tls;
+
+import java.util.Optional;
+
+/**
+ * Distinguishes an invalid peer certificate from a wrong cluster secret, because both fail a call with the same status
+ * code.
+ */
+public final class PeerCertificateError {
+
+    static final String REFUSED = "the certificate of the other side is not acceptable";
+
+    private PeerCertificateError() {}
+
+    /**
+     * @param failure the error message of a call to another server
+     * @return the problem with that server's certificate, or empty if the call failed for another reason
+     */
+    public static Optional<String> problem(String failure) {
+        int begin = failure.indexOf(REFUSED);
+        int end = failure.indexOf(": ", Math.max(begin, 0));
+        return begin < 0 || end < 0 ? Optional.empty() : Optional.of(failure.substring(end + 2));
+    }
+}

@@ -1,0 +1,153 @@
+package io.argosy.wire.tls;
+
+import io.argosy.wire.grpc.Http2FrameSizeUpgrade;
+import io.grpc.Attributes;
+import io.grpc.netty.shaded.io.grpc.netty.GrpcHttp2ConnectionHandler;
+import io.grpc.netty.shaded.io.grpc.netty.InternalProtocolNegotiationEvent;
+import io.grpc.netty.shaded.io.grpc.netty.InternalProtocolNegotiator;
+import io.grpc.netty.shaded.io.grpc.netty.InternalProtocolNegotiators;
+import io.grpc.netty.shaded.io.grpc.netty.ProtocolNegotiationEvent;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslHandler;
+import io.grpc.netty.shaded.io.netty.util.AsciiString;
+import java.net.SocketAddress;
+import java.security.cert.CertificateException;
+import java.util.Objects;
+import java.util.function.BiConsumer;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The protocol negotiator of the port for servers and tools. It requires TLS, and applies the limits of
+ * {@link PreAuthConnectionLimiter} until the caller has authenticated, either with a cluster certificate or with the challenge that
+ * follows the handshake. A CA-issued certificate alone is not enough, because the CA may also sign for other parties.
+ */
+final class PeerTlsNegotiator implements InternalProtocolNegotiator.ProtocolNegotiator {
+
+    private static final String TLS_ONLY = "this port takes TLS only: it is for the servers of a cluster and for"
+            + " 'argosy', and not for clients. A program that speaks no TLS here is too old";
+
+    private static final int REASON_CHARS_MAX = 300;
+
+    private static final Attributes.Key<PreAuthConnectionLimiter.ConnectionGuard> CALLER =
+            Attributes.Key.create("argosy-peer");
+    private static final Attributes.Key<Http2FrameSizeUpgrade> LARGE_FRAMES =
+            Attributes.Key.create("argosy-large-frames");
+
+    private final Supplier<SslContext> context;
+    private final Predicate<SSLSession> isMarked;
+    private final BiConsumer<SocketAddress, String> refusals;
+    private final PreAuthConnectionLimiter strangers = new PreAuthConnectionLimiter();
+
+    /**
+     * @param context supplies the current TLS context for each new connection
+     * @param isMarked tests whether the caller presented a certificate derived from the cluster secret
+     */
+    PeerTlsNegotiator(
+            Supplier<SslContext> context, Predicate<SSLSession> isMarked, BiConsumer<SocketAddress, String> refusals) {
+        this.context = context;
+        this.isMarked = isMarked;
+        this.refusals = refusals;
+    }
+
+    static Runnable closerOf(Attributes attributes) {
+        return callerOf(attributes)::end;
+    }
+
+    /** Lifts the limits of a connection whose caller has authenticated with the cluster secret. */
+    static void authenticated(Attributes attributes) {
+        callerOf(attributes).authenticated();
+        Objects.requireNonNull(attributes.get(LARGE_FRAMES)).enable();
+    }
+
+    private static PreAuthConnectionLimiter.ConnectionGuard callerOf(Attributes attributes) {
+        PreAuthConnectionLimiter.ConnectionGuard caller = attributes.get(CALLER);
+        if (caller == null) {
+            throw new IllegalStateException("the listener does not know its connections");
+        }
+        return caller;
+    }
+
+    /**
+     * Describes a handshake failure by its certificate error or root cause, because the wrapping exceptions add no
+     * information.
+     */
+    private static String reason(Throwable failure) {
+        Throwable cause = failure;
+        while (cause.getCause() != null && !(cause instanceof CertificateException)) {
+            cause = cause.getCause();
+        }
+        String text = cause.getMessage() == null ? cause.toString() : cause.getMessage();
+        // The message may quote an untrusted certificate.
+        String shown = text.replaceAll("[^\\x20-\\x7e]", "?");
+        return "the TLS handshake failed: " + shown.substring(0, Math.min(REASON_CHARS_MAX, shown.length()));
+    }
+
+    @Override
+    public AsciiString scheme() {
+        return InternalProtocolNegotiators.serverTls(context.get()).scheme();
+    }
+
+    @Override
+    public ChannelHandler newHandler(GrpcHttp2ConnectionHandler grpcHandler) {
+        return new PeerProtocolDetector(grpcHandler);
+    }
+
+    /** Does nothing, because the negotiator holds no resources. */
+    @Override
+    public void close() {}
+
+    private final class PeerProtocolDetector extends TlsDetector {
+
+        private final GrpcHttp2ConnectionHandler grpcHandler;
+        private final PreAuthConnectionLimiter.ConnectionGuard caller = strangers.newGuard();
+        private @Nullable Http2FrameSizeUpgrade largeFrames;
+
+        PeerProtocolDetector(GrpcHttp2ConnectionHandler grpcHandler) {
+            this.grpcHandler = grpcHandler;
+        }
+
+        @Override
+        public void handlerAdded(ChannelHandlerContext channel) {
+            largeFrames = Http2FrameSizeUpgrade.prepare(channel.channel(), grpcHandler);
+            channel.pipeline().addFirst(caller);
+        }
+
+        @Override
+        protected ProtocolNegotiationEvent onNegotiation(ProtocolNegotiationEvent event) {
+            return InternalProtocolNegotiationEvent.withAttributes(
+                    event,
+                    InternalProtocolNegotiationEvent.getAttributes(event).toBuilder()
+                            .set(CALLER, caller)
+                            .set(LARGE_FRAMES, Objects.requireNonNull(largeFrames))
+                            .build());
+        }
+
+        @Override
+        protected void onDetected(ChannelHandlerContext channel, boolean encrypted) {
+            SslContext now = context.get();
+            if (!encrypted) {
+                refusals.accept(channel.channel().remoteAddress(), "it does not use TLS");
+                reject(channel, false, now, TLS_ONLY);
+                return;
+            }
+            accept(
+                    channel,
+                    InternalProtocolNegotiators.serverTls(new StreamingTlsContext(now))
+                            .newHandler(grpcHandler));
+            SslHandler tls = channel.pipeline().get(SslHandler.class);
+            SocketAddress address = channel.channel().remoteAddress();
+            var unused = tls.handshakeFuture().addListener(handshake -> {
+                if (!handshake.isSuccess()) {
+                    refusals.accept(address, reason(handshake.cause()));
+                } else if (isMarked.test(tls.engine().getSession())) {
+                    caller.authenticated();
+                }
+            });
+        }
+    }
+}

@@ -1,0 +1,75 @@
+package io.argosy.wire.tls;
+
+import io.grpc.Status;
+import java.security.GeneralSecurityException;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.X509ExtendedTrustManager;
+
+/**
+ * The trust manager for other servers and tools. It accepts CA-issued certificates and, optionally, cluster
+ * certificates.
+ */
+final class PeerTrustManager extends BaseTrustManager {
+
+    private final X509ExtendedTrustManager authority;
+    private final Optional<ClusterCertificates> mark;
+    private final X509Certificate[] issuers;
+
+    /**
+     * @param mark the verifier of cluster certificates, or empty if they are not accepted
+     * @param marked any cluster certificate, used for the issuer name that all of them share
+     */
+    PeerTrustManager(List<X509Certificate> authorities, Optional<ClusterCertificates> mark, X509Certificate marked)
+            throws GeneralSecurityException {
+        this.authority = BaseTrustManager.of(authorities);
+        this.mark = mark;
+        List<X509Certificate> known = new ArrayList<>(authorities);
+        mark.ifPresent(counts -> known.add(marked));
+        this.issuers = known.toArray(X509Certificate[]::new);
+    }
+
+    private boolean isMarked(X509Certificate[] chain) {
+        return mark.filter(counts -> counts.isMarked(chain[0])).isPresent();
+    }
+
+    @Override
+    void checkClient(X509Certificate[] chain, String keyType) throws CertificateException {
+        if (!isMarked(chain)) {
+            try {
+                authority.checkClientTrusted(chain, keyType);
+            } catch (CertificateException e) {
+                throw rejection(e);
+            }
+        }
+    }
+
+    @Override
+    void checkServer(X509Certificate[] chain, String keyType, Optional<SSLEngine> engine) throws CertificateException {
+        if (!isMarked(chain)) {
+            try {
+                authority.checkServerTrusted(
+                        chain,
+                        keyType,
+                        engine.orElseThrow(() -> new CertificateException("it is unclear who was dialed")));
+            } catch (CertificateException e) {
+                throw rejection(e);
+            }
+        }
+    }
+
+    private static CertificateException rejection(CertificateException why) {
+        return ClusterCertificates.rejection(
+                Status.UNAUTHENTICATED, PeerCertificateError.REFUSED + " peer.tlsAuthority here: " + why.getMessage());
+    }
+
+    /** Lists the accepted issuers, so that a caller with two certificates knows which certificate to present. */
+    @Override
+    public X509Certificate[] getAcceptedIssuers() {
+        return issuers.clone();
+    }
+}

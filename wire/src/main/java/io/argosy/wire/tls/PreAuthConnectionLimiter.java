@@ -1,0 +1,118 @@
+package io.argosy.wire.tls;
+
+import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
+import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
+import io.grpc.netty.shaded.io.netty.util.ReferenceCountUtil;
+import java.util.Iterator;
+import java.util.LinkedHashSet;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Limits the number, lifetime and received bytes of the unauthenticated connections on a peer port. When the limit is
+ * reached, a new connection evicts the oldest. Cluster members authenticate within milliseconds, so other callers
+ * cannot lock them out. Thread-safe.
+ */
+final class PreAuthConnectionLimiter {
+
+    static final int MAX = 200;
+
+    /**
+     * The maximum number of bytes accepted before authentication. A handshake with a long certificate chain needs about
+     * a third of this.
+     */
+    static final int BYTES_MAX = 16 << 10;
+
+    /** The time allowed for the TLS handshake and, if the caller has no cluster certificate, for authentication. */
+    static final long SECONDS_MAX = 20;
+
+    /** The unauthenticated connections in order of arrival. Guarded by the set itself. */
+    private final Set<ConnectionGuard> unknown = new LinkedHashSet<>();
+
+    ConnectionGuard newGuard() {
+        return new ConnectionGuard();
+    }
+
+    private void add(ConnectionGuard caller) {
+        Optional<ConnectionGuard> oldest = Optional.empty();
+        synchronized (unknown) {
+            unknown.add(caller);
+            if (unknown.size() > MAX) {
+                Iterator<ConnectionGuard> inOrder = unknown.iterator();
+                oldest = Optional.of(inOrder.next());
+                inOrder.remove();
+            }
+        }
+        oldest.ifPresent(ConnectionGuard::end);
+    }
+
+    private void remove(ConnectionGuard caller) {
+        synchronized (unknown) {
+            unknown.remove(caller);
+        }
+    }
+
+    /** Enforces the limits on one connection. It must be the first handler in the pipeline. */
+    final class ConnectionGuard extends ChannelInboundHandlerAdapter {
+
+        private volatile Optional<ChannelHandlerContext> connection = Optional.empty();
+        private long bytes;
+        private Optional<Future<?>> timeUp = Optional.empty();
+
+        @Override
+        public void handlerAdded(ChannelHandlerContext context) {
+            connection = Optional.of(context);
+            var unused = context.channel().closeFuture().addListener(over -> remove(this));
+            timeUp = Optional.of(context.executor().schedule(this::end, SECONDS_MAX, TimeUnit.SECONDS));
+            add(this);
+        }
+
+        /** Cancels the timeout, because the connection has authenticated or closed. */
+        @Override
+        public void handlerRemoved(ChannelHandlerContext context) {
+            timeUp.ifPresent(timer -> timer.cancel(false));
+        }
+
+        @Override
+        public void channelRead(ChannelHandlerContext context, Object message) {
+            // The limit is checked before counting, because the last read of a handshake can include application data.
+            if (bytes > BYTES_MAX) {
+                ReferenceCountUtil.release(message);
+                end();
+                return;
+            }
+            bytes += message instanceof ByteBuf read ? read.readableBytes() : 0;
+            context.fireChannelRead(message);
+        }
+
+        /** Lifts the limits, immediately if called on the connection's event loop. Repeated calls have no effect. */
+        void authenticated() {
+            remove(this);
+            connection.ifPresent(context -> {
+                if (context.executor().inEventLoop()) {
+                    leave(context);
+                } else {
+                    context.executor().execute(() -> leave(context));
+                }
+            });
+        }
+
+        private void leave(ChannelHandlerContext context) {
+            if (!context.isRemoved()) {
+                context.pipeline().remove(this);
+            }
+        }
+
+        /**
+         * Closes an unauthenticated connection immediately, and an authenticated connection after its in-flight calls.
+         */
+        void end() {
+            connection.ifPresent(context -> {
+                var unused = context.isRemoved() ? context.channel().close() : context.close();
+            });
+        }
+    }
+}

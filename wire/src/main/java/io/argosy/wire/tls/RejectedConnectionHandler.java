@@ -1,0 +1,94 @@
+package io.argosy.wire.tls;
+
+import io.grpc.Status;
+import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
+import io.grpc.netty.shaded.io.netty.handler.codec.ByteToMessageDecoder;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+
+/**
+ * Fails every gRPC call on a rejected connection with UNAVAILABLE and a reason, until the connection is closed. It
+ * implements only the necessary parts of HTTP/2 (RFC 9113, section 4.1; RFC 7541, section 6.2.2), so that a rejected
+ * connection uses almost no resources.
+ */
+final class RejectedConnectionHandler extends ByteToMessageDecoder {
+
+    private static final int PREFACE_BYTES = 24;
+    private static final int FRAME_HEADER_BYTES = 9;
+    private static final int HEADERS = 1;
+    private static final int SETTINGS = 4;
+    private static final int END_OF_STREAM_AND_HEADERS = 1 | 4;
+
+    /** The header {@code :status 200}, as an index into the HPACK static table. */
+    private static final int STATUS_200 = 0x88;
+
+    private final String reason;
+    private int skippedBytes = PREFACE_BYTES;
+    private boolean greeted;
+
+    /** @param reason the error message, in ASCII */
+    RejectedConnectionHandler(String reason) {
+        this.reason = reason;
+    }
+
+    @Override
+    protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out) {
+        if (!greeted) {
+            greeted = true;
+            write(context, SETTINGS, 0, 0, context.alloc().buffer());
+        }
+        int skipped = Math.min(skippedBytes, in.readableBytes());
+        in.skipBytes(skipped);
+        skippedBytes -= skipped;
+        if (skippedBytes > 0 || in.readableBytes() < FRAME_HEADER_BYTES) {
+            return;
+        }
+        skippedBytes = in.readUnsignedMedium();
+        int type = in.readUnsignedByte();
+        in.skipBytes(1);
+        int stream = in.readInt();
+        if (type == HEADERS) {
+            ByteBuf answer = context.alloc().buffer().writeByte(STATUS_200);
+            header(answer, "content-type", "application/grpc");
+            header(answer, "grpc-status", Integer.toString(Status.Code.UNAVAILABLE.value()));
+            header(answer, "grpc-message", reason);
+            write(context, HEADERS, END_OF_STREAM_AND_HEADERS, stream, answer);
+        }
+    }
+
+    private static void write(ChannelHandlerContext context, int type, int flags, int stream, ByteBuf payload) {
+        ByteBuf frame = context.alloc()
+                .buffer(FRAME_HEADER_BYTES + payload.readableBytes())
+                .writeMedium(payload.readableBytes())
+                .writeByte(type)
+                .writeByte(flags)
+                .writeInt(stream)
+                .writeBytes(payload);
+        payload.release();
+        var unused = context.writeAndFlush(frame);
+    }
+
+    private static void header(ByteBuf out, String name, String value) {
+        out.writeByte(0);
+        text(out, name);
+        text(out, value);
+    }
+
+    /**
+     * Writes an HPACK string. A length below 127 takes 7 bits, and the rest of a larger length follows in 7-bit groups,
+     * least significant first.
+     */
+    private static void text(ByteBuf out, String text) {
+        int more = text.length() - 127;
+        out.writeByte(Math.min(127, text.length()));
+        while (more >= 128) {
+            out.writeByte((more & 127) | 128);
+            more >>= 7;
+        }
+        if (more >= 0) {
+            out.writeByte(more);
+        }
+        out.writeCharSequence(text, StandardCharsets.US_ASCII);
+    }
+}

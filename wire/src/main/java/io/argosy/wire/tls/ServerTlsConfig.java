@@ -1,0 +1,72 @@
+package io.argosy.wire.tls;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The TLS configuration of a server.
+ *
+ * @param files the certificate for the client port; if empty, a self-signed certificate is generated at startup
+ * @param authority the PEM file of the CA whose client certificates authenticate users; if empty, no client certificate
+ *     is requested
+ * @param clients whether clients must use TLS
+ * @param peers whether other servers and tools must have a CA-issued certificate, or may use a self-signed cluster
+ *     certificate
+ * @param peerFiles the certificates for connections with other servers and tools; if empty, a cluster certificate is
+ *     generated at startup
+ */
+public record ServerTlsConfig(
+        Optional<PemFiles> files,
+        Optional<Path> authority,
+        TlsUse clients,
+        TlsUse peers,
+        Optional<PeerFiles> peerFiles) {
+
+    public static final ServerTlsConfig DEFAULT = new ServerTlsConfig(Optional.empty(), TlsUse.REQUIRED);
+
+    /** Creates settings that use self-signed cluster certificates between servers. */
+    public ServerTlsConfig(Optional<PemFiles> files, Optional<Path> authority, TlsUse clients, TlsUse peers) {
+        this(files, authority, clients, peers, Optional.empty());
+    }
+
+    /** Creates settings that also allow plaintext clients. */
+    public ServerTlsConfig(Optional<PemFiles> files, TlsUse peers) {
+        this(files, Optional.empty(), TlsUse.PREFERRED, peers);
+    }
+
+    /**
+     * Returns one warning for each reason why peers or clients would reject the configured certificates.
+     *
+     * @param forPeers the hosts at which other servers and tools reach this server
+     * @param forClients the hosts at which clients reach this server
+     */
+    public List<String> warnings(List<String> forPeers, List<String> forClients)
+            throws IOException, GeneralSecurityException {
+        List<String> warnings = new ArrayList<>();
+        if (peerFiles.isPresent()) {
+            PeerFiles shown = peerFiles.get();
+            Path file = shown.own().certificateChain();
+            Optional<String> refusal = shown.rejection(Optional.empty());
+            refusal.ifPresent(why -> warnings.add("other servers reject the certificate in " + file
+                    + " (peer.tlsCertificate), because it is not valid for the CA in " + shown.authority()
+                    + " (peer.tlsAuthority): " + why));
+            for (String host : refusal.isPresent() ? List.<String>of() : forPeers) {
+                shown.rejection(Optional.of(host))
+                        .ifPresent(why -> warnings.add("other servers reject the certificate in " + file
+                                + " (peer.tlsCertificate), because they reach this one at " + host
+                                + ", which it does not name: " + why));
+            }
+        }
+        for (String host : files.isPresent() ? forClients : List.<String>of()) {
+            files.get()
+                    .rejectionAt(host)
+                    .ifPresent(why -> warnings.add("clients that verify certificates reject the one in "
+                            + files.get().certificateChain() + " (client.tlsCertificate) at " + host + ": " + why));
+        }
+        return warnings;
+    }
+}

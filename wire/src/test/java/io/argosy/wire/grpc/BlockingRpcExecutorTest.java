@@ -1,0 +1,229 @@
+package io.argosy.wire.grpc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.StringValue;
+import io.grpc.CallOptions;
+import io.grpc.Context;
+import io.grpc.Contexts;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Server;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.ServerInterceptors;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.Status;
+import io.grpc.protobuf.ProtoUtils;
+import io.grpc.stub.ClientCalls;
+import io.grpc.stub.ServerCalls;
+import io.grpc.stub.StreamObserver;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** A heartbeat and a long question on one connection, and so on one network thread. */
+class BlockingRpcExecutorTest {
+
+    private static final MethodDescriptor<StringValue, StringValue> QUESTION = method("test.Operators/ask");
+    private static final MethodDescriptor<StringValue, StringValue> HEARTBEAT = method("test.Peers/beat");
+    private static final Context.Key<String> MARK = Context.key("mark");
+
+    private final BlockingRpcExecutor threads = new BlockingRpcExecutor("questions", 2, 1);
+    private final CountDownLatch released = new CountDownLatch(1);
+    private final CountDownLatch begun = new CountDownLatch(2);
+    private Server server;
+    private ManagedChannel channel;
+
+    @BeforeEach
+    void start() throws Exception {
+        InetSocketAddress anywhere = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+        server = PeerEndpoints.listener(anywhere, 1 << 20)
+                .addService(ServerInterceptors.intercept(service(QUESTION, this::ask), threads, new Marking()))
+                .addService(service(HEARTBEAT, (beat, answers) -> answer(answers, "alive")))
+                .build()
+                .start();
+        channel = PeerEndpoints.channel(new InetSocketAddress(anywhere.getAddress(), server.getPort()), 1 << 20)
+                .build();
+    }
+
+    @AfterEach
+    void stop() throws Exception {
+        released.countDown();
+        channel.shutdownNow().awaitTermination(60, TimeUnit.SECONDS);
+        server.shutdownNow().awaitTermination(60, TimeUnit.SECONDS);
+        threads.close();
+    }
+
+    @Test
+    void aCallThatBlocksHoldsUpNoHeartbeat() throws Exception {
+        CompletableFuture<StringValue> question = call(QUESTION, "wait");
+
+        assertThat(call(HEARTBEAT, "").get(60, TimeUnit.SECONDS).getValue()).isEqualTo("alive");
+
+        assertThat(question).isNotDone();
+        released.countDown();
+        assertThat(question.get(60, TimeUnit.SECONDS).getValue()).isEqualTo("questions-1 marked");
+    }
+
+    @Test
+    void whatIsTooMuchIsRefusedWithTheReason() throws Exception {
+        List<CompletableFuture<StringValue>> taken = new ArrayList<>();
+        taken.add(call(QUESTION, "wait"));
+        taken.add(call(QUESTION, "wait"));
+        assertThat(begun.await(60, TimeUnit.SECONDS)).isTrue();
+        taken.add(call(QUESTION, "wait"));
+
+        CompletableFuture<StringValue> tooMuch = call(QUESTION, "wait");
+
+        assertThatThrownBy(() -> tooMuch.get(60, TimeUnit.SECONDS))
+                .rootCause()
+                .satisfies(failure ->
+                        assertThat(Status.fromThrowable(failure).getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED))
+                .hasMessageContaining("2 calls are in flight and 1 waits: nothing was done, try again in a moment");
+        released.countDown();
+        for (CompletableFuture<StringValue> each : taken) {
+            assertThat(each.get(60, TimeUnit.SECONDS).getValue()).endsWith("marked");
+        }
+    }
+
+    /** Each caller may have one of two threads. */
+    @Test
+    void longCallsOfOneCallerKeepNoOtherWaiting() throws Exception {
+        List<CompletableFuture<String>> answers = new ArrayList<>();
+        CountDownLatch end = new CountDownLatch(1);
+        try (BlockingRpcExecutor fair = new BlockingRpcExecutor("fair", 2, 5)) {
+            for (String call : List.of("anna 1", "anna 2", "anna 3", "bob 1")) {
+                CompletableFuture<String> answer = new CompletableFuture<>();
+                answers.add(answer);
+                ServerCall.Listener<StringValue> listener = new Handler(() -> {
+                    if (call.startsWith("anna")) {
+                        awaitEnd(end);
+                    }
+                    answer.complete(call);
+                });
+                BlockingRpcExecutor.inShareOf(call.substring(0, call.indexOf(' ')), Context.ROOT)
+                        .run(() -> fair.interceptCall(new NoCall(), new Metadata(), (same, headers) -> listener)
+                                .onHalfClose());
+            }
+
+            assertThat(answers.get(3).get(60, TimeUnit.SECONDS)).isEqualTo("bob 1");
+            assertThat(answers.get(0)).isNotDone();
+            end.countDown();
+            assertThat(answers.get(2).get(60, TimeUnit.SECONDS)).isEqualTo("anna 3");
+        }
+    }
+
+    private static final class Handler extends ServerCall.Listener<StringValue> {
+        private final Runnable work;
+
+        Handler(Runnable work) {
+            this.work = work;
+        }
+
+        @Override
+        public void onHalfClose() {
+            work.run();
+        }
+    }
+
+    private static void awaitEnd(CountDownLatch end) {
+        try {
+            end.await();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private static final class NoCall extends ServerCall<StringValue, StringValue> {
+        @Override
+        public void request(int count) {}
+
+        @Override
+        public void sendHeaders(Metadata headers) {}
+
+        @Override
+        public void sendMessage(StringValue answer) {}
+
+        @Override
+        public void close(Status status, Metadata trailers) {}
+
+        @Override
+        public boolean isCancelled() {
+            return false;
+        }
+
+        @Override
+        public MethodDescriptor<StringValue, StringValue> getMethodDescriptor() {
+            return QUESTION;
+        }
+    }
+
+    @Test
+    void aCallThatFailsSaysSo() {
+        assertThatThrownBy(() -> call(QUESTION, "fail").get(60, TimeUnit.SECONDS))
+                .rootCause()
+                .satisfies(failure ->
+                        assertThat(Status.fromThrowable(failure).getCode()).isEqualTo(Status.Code.INTERNAL));
+    }
+
+    private void ask(StringValue question, StreamObserver<StringValue> answers) {
+        if (question.getValue().equals("fail")) {
+            throw new IllegalStateException("as the test wants it");
+        }
+        begun.countDown();
+        try {
+            released.await();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        answer(answers, Thread.currentThread().getName() + " " + MARK.get());
+    }
+
+    private CompletableFuture<StringValue> call(MethodDescriptor<StringValue, StringValue> method, String text) {
+        UnaryResponseFuture<StringValue> answer = new UnaryResponseFuture<>();
+        ClientCalls.asyncUnaryCall(channel.newCall(method, CallOptions.DEFAULT), StringValue.of(text), answer);
+        return answer.future();
+    }
+
+    private static void answer(StreamObserver<StringValue> answers, String text) {
+        answers.onNext(StringValue.of(text));
+        answers.onCompleted();
+    }
+
+    private static ServerServiceDefinition service(
+            MethodDescriptor<StringValue, StringValue> method,
+            ServerCalls.UnaryMethod<StringValue, StringValue> handler) {
+        return ServerServiceDefinition.builder(MethodDescriptor.extractFullServiceName(method.getFullMethodName()))
+                .addMethod(method, ServerCalls.asyncUnaryCall(handler))
+                .build();
+    }
+
+    private static MethodDescriptor<StringValue, StringValue> method(String name) {
+        return MethodDescriptor.<StringValue, StringValue>newBuilder()
+                .setType(MethodDescriptor.MethodType.UNARY)
+                .setFullMethodName(name)
+                .setRequestMarshaller(ProtoUtils.marshaller(StringValue.getDefaultInstance()))
+                .setResponseMarshaller(ProtoUtils.marshaller(StringValue.getDefaultInstance()))
+                .build();
+    }
+
+    /** What interceptors say of a call is known on its thread as well. */
+    private static final class Marking implements ServerInterceptor {
+        @Override
+        public <Q, A> ServerCall.Listener<Q> interceptCall(
+                ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+            return Contexts.interceptCall(Context.current().withValue(MARK, "marked"), call, headers, next);
+        }
+    }
+}

@@ -1,0 +1,18 @@
+package io.argosy.wire.name;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+
+final class ShellQuotingTest {
+
+    @Test
+    void aShellTakesTheNameAsItIs() {
+        assertThat(ShellQuoting.quoteLast("shop%orders-1")).isEqualTo("shop%orders-1");
+        assertThat(ShellQuoting.quoteLast("orders|eu")).isEqualTo("\"orders|eu\"");
+        assertThat(ShellQuoting.quoteLast("-reads")).isEqualTo("-- -reads");
+        assertThat(ShellQuoting.quoteLast("-a|b")).isEqualTo("-- \"-a|b\"");
+        assertThat(ShellQuoting.quote("it's $HOME")).isEqualTo("'it'\\''s $HOME'");
+        assertThat(ShellQuoting.quote("")).isEqualTo("\"\"");
+    }
+}

@@ -1,0 +1,194 @@
+package io.argosy.wire.route;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.proto.v2.Address;
+import io.argosy.proto.v2.AddressScheme;
+import io.argosy.proto.v2.Broker;
+import io.argosy.proto.v2.Endpoints;
+import io.argosy.wire.route.RouteSource.BrokerGroup;
+import io.argosy.wire.route.RouteSource.Replica;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** What each official client dials when it is given a route: their sources say how it is put together. */
+final class GrpcClientTypeTest {
+
+    private static final List<String> IPV4 = List.of("10.0.0.1", "10.0.0.2", "10.0.0.3");
+    private static final List<String> IPV6 = List.of("fd00::1", "fd00::2", "fd00::3");
+    private static final List<String> NAMES = List.of("a.test", "b.test", "c.test");
+
+    /** Replica 2 leads; those with the numbers are dead. */
+    private static List<Broker> brokers(List<String> hosts, GrpcClientType caller, Integer... dead) {
+        List<Replica> replicas = IntStream.range(0, hosts.size())
+                .mapToObj(i -> new Replica(
+                        i + 1, hosts.get(i), 80, "admin", !List.of(dead).contains(i + 1)))
+                .toList();
+        return RouteEncoder.brokers(
+                new BrokerGroup("g1", Optional.empty(), 7, Optional.of(2), replicas, Optional.empty()), caller);
+    }
+
+    /** One target a broker, as a client makes it by writing scheme, hosts and ports one after the other. */
+    private static List<String> targets(List<Broker> brokers) {
+        return brokers.stream()
+                .map(Broker::getEndpoints)
+                .map(endpoints -> prefix(endpoints.getScheme()) + list(endpoints))
+                .toList();
+    }
+
+    private static String prefix(AddressScheme scheme) {
+        return scheme == AddressScheme.IPv4 ? "ipv4:" : scheme == AddressScheme.IPv6 ? "ipv6:" : "dns:";
+    }
+
+    private static String list(Endpoints endpoints) {
+        return endpoints.getAddressesList().stream()
+                .map(address -> address.getHost() + ":" + address.getPort())
+                .collect(Collectors.joining(","));
+    }
+
+    private static List<List<String>> hosts(List<Broker> brokers) {
+        return brokers.stream()
+                .map(broker -> broker.getEndpoints().getAddressesList().stream()
+                        .map(Address::getHost)
+                        .toList())
+                .toList();
+    }
+
+    /** The addresses of a list that it knows already are looked up no more. */
+    @Test
+    void javaGetsAnotherListOfNamesWhenAReplicaWasStartedAgain() {
+        List<List<String>> lists = new ArrayList<>();
+        for (long process : List.of(0L, 0x123456789abcdef1L, 0xfedcba9876543211L)) {
+            List<Replica> replicas = List.of(
+                    new Replica(1, "a.test", 80, "admin", true, 0x5555444433332221L),
+                    new Replica(2, "b.test", 80, "admin", true, process));
+            BrokerGroup group = new BrokerGroup("g1", Optional.empty(), 7, Optional.of(2), replicas, Optional.empty());
+            lists.addAll(hosts(RouteEncoder.brokers(group, GrpcClientType.JAVA)));
+            assertThat(hosts(RouteEncoder.brokers(group, GrpcClientType.GO)))
+                    .containsExactly(List.of("a.test", "b.test"));
+        }
+        assertThat(lists)
+                .doesNotHaveDuplicates()
+                .allSatisfy(list -> assertThat(list).startsWith("a.test", "b.test"));
+    }
+
+    @Test
+    void callersAreToldApartByTheirHeaders() {
+        assertThat(GrpcClientType.of("HTTP", true, false)).isEqualTo(GrpcClientType.NODE);
+        for (GrpcClientType caller : List.of(
+                GrpcClientType.JAVA,
+                GrpcClientType.GO,
+                GrpcClientType.RUST,
+                GrpcClientType.CPP,
+                GrpcClientType.PYTHON,
+                GrpcClientType.DOTNET)) {
+            assertThat(GrpcClientType.of(caller.name(), false, false)).isEqualTo(caller);
+        }
+        assertThat(GrpcClientType.of("", false, false)).isEqualTo(GrpcClientType.JAVA);
+        assertThat(GrpcClientType.of("JAVA", false, true)).isEqualTo(GrpcClientType.JAVA);
+    }
+
+    /**
+     * Over TLS, the gRPC of both asks all certificates for one name: that of the whole list, or of the first address.
+     */
+    @Test
+    void pythonAndNodeGetABrokerForEachReplicaOverTls() {
+        for (GrpcClientType caller :
+                List.of(GrpcClientType.of("PYTHON", false, true), GrpcClientType.of("HTTP", true, true))) {
+            assertThat(targets(brokers(IPV4, caller, 1))).containsExactly("ipv4:10.0.0.2:80", "ipv4:10.0.0.3:80");
+            assertThat(targets(brokers(IPV6, caller, 3))).containsExactly("ipv6:[fd00::2]:80", "ipv6:[fd00::1]:80");
+            assertThat(targets(brokers(NAMES, caller)))
+                    .containsExactly("dns:b.test:80", "dns:a.test:80", "dns:c.test:80");
+        }
+    }
+
+    @Test
+    void pythonAndCppJoinLiteralAddressesAndTakeOneNameAlone() {
+        for (GrpcClientType caller : List.of(GrpcClientType.PYTHON, GrpcClientType.CPP)) {
+            assertThat(targets(brokers(IPV6, caller)).get(0))
+                    .startsWith("ipv6:[fd00::")
+                    .endsWith("]:80");
+            assertThat(targets(brokers(NAMES, caller)))
+                    .containsExactly("dns:b.test:80", "dns:a.test:80", "dns:c.test:80");
+        }
+        assertThat(targets(brokers(IPV4, GrpcClientType.PYTHON)))
+                .containsExactly("ipv4:10.0.0.1:80,10.0.0.2:80,10.0.0.3:80");
+        assertThat(targets(brokers(IPV4, GrpcClientType.CPP)))
+                .as("tries the first address first")
+                .containsExactly("ipv4:10.0.0.2:80,10.0.0.1:80,10.0.0.3:80");
+    }
+
+    /** It ignores the scheme that it is given. */
+    @Test
+    void nodeJoinsHostsAndNeedsTheSchemeAmongThem() {
+        assertThat(list(brokers(IPV4, GrpcClientType.NODE).get(0).getEndpoints()))
+                .isEqualTo("ipv4:10.0.0.1:80,10.0.0.2:80,10.0.0.3:80");
+        assertThat(list(brokers(IPV6, GrpcClientType.NODE).get(0).getEndpoints()))
+                .isEqualTo("ipv6:[fd00::1]:80,[fd00::2]:80,[fd00::3]:80");
+        assertThat(hosts(brokers(NAMES, GrpcClientType.NODE)))
+                .containsExactly(List.of("b.test"), List.of("a.test"), List.of("c.test"));
+    }
+
+    @Test
+    void rustMakesAUrlOfEachAddress() {
+        assertThat(hosts(brokers(IPV6, GrpcClientType.RUST)))
+                .containsExactly(List.of("[fd00::1]", "[fd00::2]", "[fd00::3]"));
+        assertThat(hosts(brokers(NAMES, GrpcClientType.RUST))).containsExactly(NAMES);
+    }
+
+    /** Both put brackets around an IPv6 address themselves, or need none. */
+    @Test
+    void javaAndGoTakeEveryAddressAsItIs() {
+        for (GrpcClientType caller : List.of(GrpcClientType.JAVA, GrpcClientType.GO)) {
+            for (List<String> hosts : List.of(IPV4, IPV6, NAMES)) {
+                List<Broker> brokers = brokers(hosts, caller);
+                assertThat(hosts(brokers)).containsExactly(hosts);
+                assertThat(brokers.get(0).getEndpoints().getScheme())
+                        .as("refuses several addresses")
+                        .isNotEqualTo(AddressScheme.DOMAIN_NAME);
+            }
+        }
+    }
+
+    /** It uses the first address alone, and after a failure a broker of another name. */
+    @Test
+    void dotnetGetsABrokerForEachLivingReplica() {
+        List<Broker> brokers = brokers(IPV4, GrpcClientType.DOTNET, 1);
+
+        assertThat(hosts(brokers)).containsExactly(List.of("10.0.0.2"), List.of("10.0.0.3"));
+        assertThat(brokers).extracting(Broker::getName).doesNotHaveDuplicates();
+        assertThat(brokers).extracting(Broker::getId).containsOnly(0);
+    }
+
+    @Test
+    void aDeadReplicaIsLeftOutWhereItWouldCostCalls() {
+        for (GrpcClientType caller : List.of(GrpcClientType.GO, GrpcClientType.RUST)) {
+            assertThat(hosts(brokers(IPV4, caller, 3))).containsExactly(List.of("10.0.0.1", "10.0.0.2"));
+        }
+        for (GrpcClientType caller : List.of(GrpcClientType.JAVA, GrpcClientType.NODE, GrpcClientType.PYTHON)) {
+            assertThat(brokers(IPV4, caller, 3)).as("the same as before").isEqualTo(brokers(IPV4, caller));
+        }
+    }
+
+    /** A name server that was cut off from all replicas still gives the last route. */
+    @ParameterizedTest
+    @EnumSource(GrpcClientType.class)
+    void addressesAreGivenEvenIfNobodySeemsToLive(GrpcClientType caller) {
+        assertThat(hosts(brokers(IPV4, caller, 1, 2, 3)).stream().flatMap(List::stream))
+                .hasSize(3);
+    }
+
+    @ParameterizedTest
+    @EnumSource(GrpcClientType.class)
+    void oneReplicaIsOneBrokerWithItsAddress(GrpcClientType caller) {
+        assertThat(targets(brokers(List.of("a.test"), caller))).containsExactly("dns:a.test:80");
+        assertThat(brokers(List.of("localhost"), caller).get(0).getEndpoints().getScheme())
+                .isEqualTo(AddressScheme.IPv4);
+    }
+}

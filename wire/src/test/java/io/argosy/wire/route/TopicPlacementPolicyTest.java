@@ -1,0 +1,47 @@
+package io.argosy.wire.route;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class TopicPlacementPolicyTest {
+    private static List<String> order(String topic, String... groups) {
+        return TopicPlacementPolicy.order(topic, List.of(groups), Function.identity());
+    }
+
+    @Test
+    void programsOfEveryReleaseChooseAlike() {
+        assertThat(order("orders", "g1", "g2", "g3")).containsExactly("g1", "g3", "g2");
+        assertThat(order("payments", "g1", "g2", "g3")).containsExactly("g3", "g2", "g1");
+        assertThat(order("t", "g3", "g2", "g1")).containsExactly("g2", "g1", "g3");
+    }
+
+    @Test
+    void eachGroupIsTheFirstForItsShareOfTopics() {
+        Map<String, Long> first = IntStream.range(0, 3000)
+                .mapToObj(i -> order("topic-" + i, "g1", "g2", "g3").get(0))
+                .collect(Collectors.groupingBy(Function.identity(), Collectors.counting()));
+
+        assertThat(first.values()).hasSize(3).allMatch(count -> count > 900);
+    }
+
+    @Test
+    void aGroupThatIsLeftOutChangesNothingForTheOthers() {
+        for (int i = 0; i < 100; i++) {
+            assertThat(order("topic-" + i, "g1", "g2", "g3")).containsSubsequence(order("topic-" + i, "g1", "g3"));
+        }
+    }
+
+    @Test
+    void queuesAreSharedEvenlyAndNoGroupLosesAny() {
+        assertThat(TopicPlacementPolicy.shares(12, 3)).containsExactly(4, 4, 4);
+        assertThat(TopicPlacementPolicy.shares(8, 3)).containsExactly(3, 3, 2);
+        assertThat(TopicPlacementPolicy.grown(List.of(8, 1, 2), 14)).containsExactly(8, 3, 3);
+        assertThat(TopicPlacementPolicy.grown(List.of(8, 1), 4)).containsExactly(8, 1);
+    }
+}

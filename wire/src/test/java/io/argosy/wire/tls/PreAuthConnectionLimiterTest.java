@@ -1,0 +1,46 @@
+package io.argosy.wire.tls;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grpc.netty.shaded.io.netty.channel.embedded.EmbeddedChannel;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+
+class PreAuthConnectionLimiterTest {
+
+    private final PreAuthConnectionLimiter strangers = new PreAuthConnectionLimiter();
+
+    private static EmbeddedChannel connect(PreAuthConnectionLimiter.ConnectionGuard caller) {
+        EmbeddedChannel connection = new EmbeddedChannel();
+        connection.freezeTime();
+        connection.pipeline().addFirst(caller);
+        return connection;
+    }
+
+    private static boolean isOpenAfter(long seconds, EmbeddedChannel connection) {
+        connection.advanceTimeBy(seconds, TimeUnit.SECONDS);
+        connection.runPendingTasks();
+        return connection.isOpen();
+    }
+
+    /** A certificate of the authority carries it through the handshake, and users may have one. */
+    @Test
+    void aCallerThatProvesNothingIsSentAway() {
+        EmbeddedChannel connection = connect(strangers.newGuard());
+
+        assertThat(isOpenAfter(PreAuthConnectionLimiter.SECONDS_MAX - 1, connection))
+                .isTrue();
+        assertThat(isOpenAfter(1, connection)).isFalse();
+    }
+
+    @Test
+    void aCallerThatIsKnownStays() {
+        PreAuthConnectionLimiter.ConnectionGuard caller = strangers.newGuard();
+        EmbeddedChannel connection = connect(caller);
+
+        caller.authenticated();
+
+        assertThat(isOpenAfter(2 * PreAuthConnectionLimiter.SECONDS_MAX, connection))
+                .isTrue();
+    }
+}
