@@ -16,20 +16,20 @@
 
   <modules>
     <module>proto</module>
-    <module>lint</module>
-    <module>wire</module>
-    <module>server</module>
+    <module>tools/lint</module>
+    <module>libs/wire</module>
+    <module>libs/server</module>
     <module>raft</module>
     <module>namesrv</module>
-    <module>client</module>
-    <module>library</module>
+    <module>client/core</module>
+    <module>client/shaded</module>
     <module>broker</module>
-    <module>embedded</module>
-    <module>test</module>
+    <module>libs/embedded</module>
+    <module>client/junit</module>
     <module>benchmarks</module>
-    <module>console</module>
-    <module>cli</module>
-    <module>spring</module>
+    <module>tools/console</module>
+    <module>tools/cli</module>
+    <module>client/spring</module>
     <module>examples</module>
     <module>chaos-tests</module>
   </modules>
@@ -256,7 +256,7 @@
           <artifactId>maven-dependency-plugin</artifactId>
           <version>3.8.1</version>
         </plugin>
-        <!-- What library/ and test/ pack alike, each below its own package ${shaded} (docs/adr/0022). -->
+        <!-- What client/shaded/ and client/junit/ pack alike, each below its own package ${shaded} (docs/adr/0022). -->
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-shade-plugin</artifactId>
@@ -337,11 +337,11 @@
               </transformer>
               <transformer implementation="org.apache.maven.plugins.shade.resource.IncludeResourceTransformer">
                 <resource>META-INF/LICENSE</resource>
-                <file>${project.basedir}/../LICENSE</file>
+                <file>${project.basedir}/../../LICENSE</file>
               </transformer>
               <transformer implementation="org.apache.maven.plugins.shade.resource.IncludeResourceTransformer">
                 <resource>META-INF/THIRD-PARTY.txt</resource>
-                <file>${project.basedir}/../library/THIRD-PARTY.txt</file>
+                <file>${project.basedir}/../../client/shaded/THIRD-PARTY.txt</file>
               </transformer>
             </transformers>
           </configuration>

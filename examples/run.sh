@@ -12,11 +12,11 @@ if [ ! -f "$programs/${1:-}.java" ]; then
 fi
 . scripts/toolchain.sh
 ensure_toolchain
-if [ ! -f cli/target/argosy-cli/built ]; then
+if [ ! -f tools/cli/target/argosy-cli/built ]; then
   . scripts/build.sh
   build_argosy
 fi
 example=$programs/$1.java
 shift
 exec "$(java_of_a_jdk)" -XX:TieredStopAtLevel=1 -Dlogback.configurationFile=io/argosy/cli/logback.xml \
-  -cp 'cli/target/argosy-cli/lib/*' "$example" "$@"
+  -cp 'tools/cli/target/argosy-cli/lib/*' "$example" "$@"

@@ -38,7 +38,7 @@ final class TestReport {
 
     public static void main(String[] arguments) throws Exception {
         TestReport report = new TestReport();
-        try (Stream<Path> files = Files.find(Path.of(""), 4, (file, attributes) -> isReport(file))) {
+        try (Stream<Path> files = Files.find(Path.of(""), 5, (file, attributes) -> isReport(file))) {
             for (Path file : files.sorted().toList()) {
                 report.read(file);
             }
@@ -47,7 +47,7 @@ final class TestReport {
     }
 
     private static boolean isReport(Path file) {
-        return file.toString().matches("[^/]+/target/(surefire|failsafe)-reports/TEST-.*\\.xml");
+        return file.toString().matches("((libs|client|tools)/)?[^/]+/target/(surefire|failsafe)-reports/TEST-.*\\.xml");
     }
 
     private void read(Path file) throws IOException, ParserConfigurationException, SAXException {
@@ -57,7 +57,7 @@ final class TestReport {
                 .getDocumentElement();
         String name = suite.getAttribute("name");
         double seconds = Double.parseDouble(suite.getAttribute("time").replace(",", ""));
-        classes.add(new TestClass(file.getName(0).toString(), name, seconds));
+        classes.add(new TestClass(file.getName(file.getNameCount() - 4).toString(), name, seconds));
         Path output = file.resolveSibling(name + "-output.txt");
         for (Element test : children(suite, "testcase")) {
             List<Element> problems = children(test, "failure");

@@ -50,7 +50,8 @@ for part in ${parts//,/ }; do
     *) refuse "--parts takes throughput, latency, remoting and queues, not '$part'" ;;
   esac
 done
-[ -z "$baseline" ] || [ -d "$baseline/cli/target/argosy-cli/lib" ] || refuse "$baseline is not a built Argosy checkout"
+[ -z "$baseline" ] || [ -d "$baseline/tools/cli/target/argosy-cli/lib" ] || [ -d "$baseline/cli/target/argosy-cli/lib" ] ||
+  refuse "$baseline is not a built Argosy checkout"
 [ -z "$parts" ] || options+=(--parts "$parts")
 [ -z "$baseline" ] || options+=(--baseline "$baseline")
 [ "$publish" = no ] || options+=(--publish)
@@ -104,7 +105,7 @@ if ! "${isolated[@]}" true 2>/dev/null; then
   [[ $parts != *remoting* ]] || echo "warning: cannot create a network namespace; RocketMQ will listen on all interfaces" >&2
 fi
 
-setsid "${isolated[@]}" "$(java_of_a_jdk)" -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Xmx256m -cp "cli/target/argosy-cli/lib/*" \
+setsid "${isolated[@]}" "$(java_of_a_jdk)" -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Xmx256m -cp "tools/cli/target/argosy-cli/lib/*" \
   io.argosy.benchmarks.BenchMain compare --dir "$dir" --commit "$commit" "${options[@]}" &
 process=$!
 # A signal interrupts this wait, but not a command in the foreground.

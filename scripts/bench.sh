@@ -52,7 +52,7 @@ dir=$(cd "$dir" && pwd)
 export BENCH_WORK=$dir
 results=$dir/results/results.jsonl
 bench() {
-  "$(java_of_a_jdk)" -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Xmx512m -cp "cli/target/argosy-cli/lib/*" \
+  "$(java_of_a_jdk)" -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Xmx512m -cp "tools/cli/target/argosy-cli/lib/*" \
     io.argosy.benchmarks.BenchMain "$@"
 }
 

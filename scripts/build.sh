@@ -3,7 +3,7 @@
 
 # Maven writes the stamp file, so a build that was started without these scripts is recognized too.
 argosy_is_built() {
-  local stamp=cli/target/argosy-cli/built contents=cli/target/argosy-cli/built.sources newer
+  local stamp=tools/cli/target/argosy-cli/built contents=tools/cli/target/argosy-cli/built.sources newer
   [ -f "$stamp" ] || return 1
   newer=$(sources -newer "$stamp" -print -quit)
   if [ -z "$newer" ]; then
@@ -24,7 +24,7 @@ sources() {
 
 # A checksum of both the sources and the built jars, which shows that the two still belong together.
 fingerprint() {
-  { sources -print0 | LC_ALL=C sort -z | xargs -0 cksum && cksum cli/target/argosy-cli/lib/argosy-*.jar; } | cksum
+  { sources -print0 | LC_ALL=C sort -z | xargs -0 cksum && cksum tools/cli/target/argosy-cli/lib/argosy-*.jar; } | cksum
 }
 
 # A manual build of selected modules may omit chaos-tests. Only chaos runs and the packages need that module.
@@ -35,7 +35,7 @@ build_argosy() {
   if ! { argosy_is_built && "${1:-true}"; }; then
     echo "==> building Argosy (the first time Maven downloads its libraries, which takes some minutes)"
     # The shaded jars for applications are not built, because no script runs them.
-    run_maven -pl cli,chaos-tests package
+    run_maven -pl tools/cli,chaos-tests package
   fi
   load_classes_ahead
 }

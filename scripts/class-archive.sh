@@ -11,7 +11,7 @@ unset ARGOSY_SECRET_FILE ARGOSY_ENDPOINTS
 export ARGOSY_PROFILE=none
 
 product=${here%/*}
-[ -d "$product/lib" ] || product=$product/cli/target/argosy-cli
+[ -d "$product/lib" ] || product=$product/tools/cli/target/argosy-cli
 archive=$product/classes.jsa failure=$product/class-archive.log maker=$product/classes.made-by
 
 find_java

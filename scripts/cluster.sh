@@ -55,7 +55,7 @@ scripts=$(cd "$(dirname "$0")" && pwd)
 here=${scripts%/*}
 # The installation: an unpacked archive, or the build output of a source tree.
 product=$here
-[ -d "$product/lib" ] || product=$here/cli/target/argosy-cli
+[ -d "$product/lib" ] || product=$here/tools/cli/target/argosy-cli
 . "$scripts/jvm.sh"
 command=${1:-}
 [ -n "$command" ] || { usage; exit 2; }

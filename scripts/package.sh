@@ -80,11 +80,11 @@ publish() {
 
 lay_out_maven() {
   echo "==> packing the jars for applications (the first time Maven downloads its libraries)"
-  run_maven -pl library,test,spring package dependency:build-classpath -Dmdep.outputFile=target/classpath
+  run_maven -pl client/shaded,client/junit,client/spring package dependency:build-classpath -Dmdep.outputFile=target/classpath
   rm -rf "$out/maven"
-  publish argosy-client library client io.argosy.client
-  publish argosy-test test test io.argosy.test
-  publish argosy-spring-boot-starter spring spring io.argosy.spring
+  publish argosy-client client/shaded client/core io.argosy.client
+  publish argosy-test client/junit client/junit io.argosy.test
+  publish argosy-spring-boot-starter client/spring client/spring io.argosy.spring
   echo "The Maven repository is file://$out/maven; docs/guides/java-client.md explains how to use it."
 }
 
@@ -108,13 +108,13 @@ lay_out() {
   cp -r docs "$1/"
   # Packages have no source code, so a link to it becomes plain text.
   find "$1/docs" -name '*.md' -exec sed -i -E \
-    's#\[([^]]*)\]\((\.\./)+([a-z-]+/src|benchmarks)/[^)]*\)#\1#g' {} +
-  cp monitoring/alerts.yaml "$1/monitoring/"
+    's#\[([^]]*)\]\((\.\./)+(([a-z-]+/){1,2}src|benchmarks)/[^)]*\)#\1#g; s#packaging/monitoring/#monitoring/#g' {} +
+  cp packaging/monitoring/alerts.yaml "$1/monitoring/"
   mkdir -p "$1/examples/src"
   cp examples/README.md "$1/examples/"
   cp -r examples/src/main "$1/examples/src/"
   configuration "$1/conf" "$2" "$3" ''
-  "$jdk/bin/java" packaging/NativeLibraries.java cli/target/argosy-cli/lib "$1/lib" "$platforms" ${4:+"$4"}
+  "$jdk/bin/java" packaging/NativeLibraries.java tools/cli/target/argosy-cli/lib "$1/lib" "$platforms" ${4:+"$4"}
 }
 
 # lay_out_simulator DIR: copies the classes of "argosy sim". They are among Raft's test classes, but need no test library.

@@ -7,7 +7,7 @@ usage() {
 Usage: scripts/try-maven.sh [JDK...]
 
 Builds target/packages/maven, and then tests:
-  - the project test/src/it/first with JUnit 5 and 6, with and without an older gRPC, protobuf and Guava of its own,
+  - the project client/junit/src/it/first with JUnit 5 and 6, with and without an older gRPC, protobuf and Guava of its own,
     on each JDK (given as directories; default: the JDK that builds Argosy)
   - the transitive dependencies of argosy-client
   - programs compiled against earlier clients. These come from the Git history, so the clone must not be shallow
@@ -44,7 +44,7 @@ for folder in ~/.m2/repository/* ~/.m2/repository/io/*; do
   esac
 done
 mkdir "$work/first"
-cp -r test/src/it/first/pom.xml test/src/it/first/src "$work/first/"
+cp -r client/junit/src/it/first/pom.xml client/junit/src/it/first/src "$work/first/"
 folder=$PWD/target/packages/maven
 export MAVEN_OPTS="-XX:TieredStopAtLevel=1 -XX:+UseSerialGC ${MAVEN_OPTS:-}"
 first() {
@@ -76,7 +76,7 @@ for commit in 8335428 fc4db6e 87d45687 91d7ca40; do
   old=$work/$commit
   mkdir -p "$old/classes"
   git archive "$commit" | tar -x -C "$old"
-  sources=(test/src/it/old/FirstCalls.java) programs=(FirstCalls) expected=("refused with 40402.")
+  sources=(client/junit/src/it/old/FirstCalls.java) programs=(FirstCalls) expected=("refused with 40402.")
   if [ -d "$old/examples" ]; then
     for file in "$old"/examples/src/main/java/io/argosy/examples/[[:upper:]]*.java; do
       sources+=("$file") programs+=("io.argosy.examples.$(basename "$file" .java)")
@@ -85,10 +85,10 @@ for commit in 8335428 fc4db6e 87d45687 91d7ca40; do
   fi
   # The old client's sources replace its jar: the compiler reads their signatures and writes only the programs' classes.
   "$own_jdk/bin/javac" -implicit:none -Xprefer:source -proc:none -encoding UTF-8 -d "$old/classes" \
-    -sourcepath "$old/client/src/main/java:$old/wire/src/main/java" -cp "$(cat client/target/classpath)" "${sources[@]}" \
+    -sourcepath "$old/client/src/main/java:$old/wire/src/main/java" -cp "$(cat client/core/target/classpath)" "${sources[@]}" \
     >"$work/log" 2>&1 || fail "compiling against $commit"
   timeout 300 "$own_jdk/bin/java" -XX:TieredStopAtLevel=1 "-Dargosy.test.log=$old/servers.log" \
-    -cp "$old/classes:$(cat "$work/classpath")" test/src/it/old/RunPrograms.java "${programs[@]}" >"$work/log" 2>&1 ||
+    -cp "$old/classes:$(cat "$work/classpath")" client/junit/src/it/old/RunPrograms.java "${programs[@]}" >"$work/log" 2>&1 ||
     fail "programs of $commit"
   for line in "${expected[@]}"; do
     grep -qF "$line" "$work/log" || fail "programs of $commit: no line '$line'"

@@ -37,7 +37,7 @@ fi
 . scripts/toolchain.sh
 ensure_toolchain
 logs=target/verify
-rm -rf "$logs" ./*/target/{surefire,failsafe}-reports
+rm -rf "$logs" {.,libs,client,tools}/*/target/{surefire,failsafe}-reports
 mkdir -p "$logs"
 
 # Each background stage has its own process group, so that an interrupt can stop it with all its child processes.
@@ -89,7 +89,7 @@ if [ "$setup" = yes ]; then { scripts/setup-tests.sh </dev/null | sed 's/^/    /
 stage build -T 1C -DskipTests pre-integration-test &
 prepared=$(jobs -p)
 # Most modules depend on each other, so the build leaves a core to the formatter.
-stage format -pl lint spotless:check@format &
+stage format -pl tools/lint spotless:check@format &
 # shellcheck disable=SC2086
 wait $prepared
 
@@ -108,7 +108,7 @@ if [ -e "$logs/build.passed" ]; then
     suite process-tests processes test -DexcludedGroups=alone
   } &
   suites+=" $!"
-  stage lint -Pprebuilt -pl lint -am compile compiler:testCompile@lint &
+  stage lint -Pprebuilt -pl tools/lint -am compile compiler:testCompile@lint &
   # shellcheck disable=SC2086
   wait $suites
   suite chaos-tests processes test-compile -Dgroups=alone &

@@ -35,7 +35,10 @@ case ${1:-} in
   leader) cluster leader ;;
   bench)
     shift
-    path=$(bench_path):$checkout/cli/target/argosy-cli/lib/* own=(-O "opsPorts=$((base + 13)),$((base + 23)),$((base + 33))")
+    # An older baseline checkout has the CLI module at the top level.
+    lib=$checkout/tools/cli/target/argosy-cli/lib
+    [ -d "$lib" ] || lib=$checkout/cli/target/argosy-cli/lib
+    path=$(bench_path):$lib/* own=(-O "opsPorts=$((base + 13)),$((base + 23)),$((base + 33))")
     case " $* " in
       *" --driver official "*)
         path="$(bench_path):$BENCH_WORK/official/classes:$BENCH_WORK/official/lib/*"

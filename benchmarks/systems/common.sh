@@ -22,7 +22,7 @@ client_flags="-XX:+UseParallelGC -Xms1g -Xmx1g -XX:-UsePerfData ${BENCH_JAVA_OPT
 
 # The part of Argosy that measures, with nothing that another system's client might have in another version.
 bench_path() {
-  local lib=$home/cli/target/argosy-cli/lib jar path=''
+  local lib=$home/tools/cli/target/argosy-cli/lib jar path=''
   for jar in "$lib"/argosy-benchmarks-*.jar "$lib"/HdrHistogram-*.jar "$lib"/picocli-*.jar "$lib"/jackson-*.jar; do
     path=$path:$jar
   done
@@ -38,7 +38,7 @@ fetch_peer() {
     mvn -B -q -f "$source/pom.xml" dependency:copy-dependencies -DoutputDirectory="$into/lib" -DincludeScope=runtime
     touch "$into/lib/.complete"
   fi
-  if [ ! -f "$into/classes/.complete" ] || [ "$home/cli/target/argosy-cli/built" -nt "$into/classes/.complete" ] ||
+  if [ ! -f "$into/classes/.complete" ] || [ "$home/tools/cli/target/argosy-cli/built" -nt "$into/classes/.complete" ] ||
     [ -n "$(find "$source/src" -newer "$into/classes/.complete" -type f -print -quit)" ]; then
     rm -rf "$into/classes"
     mkdir -p "$into/classes"

@@ -7,7 +7,7 @@ case ${1:-} in
   bench)
     shift
     # shellcheck disable=SC2086
-    exec "$java" $client_flags -cp "$home/cli/target/argosy-cli/lib/*" io.argosy.benchmarks.BenchMain "$@" --dir "$work"
+    exec "$java" $client_flags -cp "$home/tools/cli/target/argosy-cli/lib/*" io.argosy.benchmarks.BenchMain "$@" --dir "$work"
     ;;
   *) sed -n '2,2p' "$0" >&2; exit 2 ;;
 esac

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
         named = "argosy.long",
         matches = "true",
         disabledReason =
-                "SKIPPED: the tests of raft/ and cli/ exchange replicas, too; run it with scripts/verify.sh -Dargosy.long=true")
+                "SKIPPED: the tests of raft/ and tools/cli/ exchange replicas, too; run it with scripts/verify.sh -Dargosy.long=true")
 class MembershipIT {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);

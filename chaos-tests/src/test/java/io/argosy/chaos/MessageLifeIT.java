@@ -31,7 +31,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
         named = "argosy.long",
         matches = "true",
         disabledReason =
-                "SKIPPED: the tests of broker/ and cli/ tell the lives of messages, too; run it with scripts/verify.sh -Dargosy.long=true")
+                "SKIPPED: the tests of broker/ and tools/cli/ tell the lives of messages, too; run it with scripts/verify.sh -Dargosy.long=true")
 class MessageLifeIT {
 
     private static final Duration PATIENCE = Duration.ofSeconds(90);

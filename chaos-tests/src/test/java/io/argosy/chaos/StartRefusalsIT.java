@@ -71,7 +71,7 @@ class StartRefusalsIT {
                 "-XX:+UseSerialGC",
                 "-Xmx256m",
                 "-cp",
-                home.resolve("cli/target/argosy-cli/lib") + "/*",
+                home.resolve("tools/cli/target/argosy-cli/lib") + "/*",
                 "io.argosy.broker.BrokerMain",
                 "--config",
                 config.toString()));

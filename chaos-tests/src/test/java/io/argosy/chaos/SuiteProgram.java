@@ -80,7 +80,7 @@ final class SuiteProgram {
     private static Path argumentFile(Path folder, Path classes, String version) throws IOException {
         Path userHome = Files.createDirectories(folder.resolve("home-" + version));
         // The client's optional compression libraries come from the server's distribution.
-        Stream<Path> compression = list(home().resolve("cli/target/argosy-cli/lib")).stream()
+        Stream<Path> compression = list(home().resolve("tools/cli/target/argosy-cli/lib")).stream()
                 .filter(jar -> jar.getFileName().toString().matches("(lz4-java|zstd-jni)-.*"));
         Stream<String> arguments = Stream.of(
                 "-XX:TieredStopAtLevel=1",

@@ -51,7 +51,7 @@ final class Programs {
             """;
 
     /** Its jar has a packed client and servers of its own, which must not be on one class path with ours. */
-    private static final Path TEST_KIT = Page.ROOT.resolve("test/src/main/java");
+    private static final Path TEST_KIT = Page.ROOT.resolve("client/junit/src/main/java");
 
     /** Each needs three replicas of its own, so the ordinary run only compiles them. */
     private static final boolean RUNS_TESTS = Boolean.getBoolean("argosy.long");

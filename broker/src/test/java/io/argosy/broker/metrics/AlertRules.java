@@ -20,7 +20,7 @@ import org.snakeyaml.engine.v2.api.LoadSettings;
 /** The alerts that Argosy ships for Prometheus, as far as tests need them. */
 public final class AlertRules {
 
-    public static final Path FOLDER = Path.of("../monitoring");
+    public static final Path FOLDER = Path.of("../packaging/monitoring");
 
     private static final Pattern METRIC = Pattern.compile("\\bargosy_[a-z_]+");
     private static final Pattern LABEL = Pattern.compile("\\$labels\\.([a-z_]+)");

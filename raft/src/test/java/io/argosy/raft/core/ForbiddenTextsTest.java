@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * The texts for operators whose step is forbidden for the moment: the reason, and what to do next. Steps that are
- * forbidden at any moment are in {@code RefusedChangesTest} of {@code cli/}.
+ * forbidden at any moment are in {@code RefusedChangesTest} of {@code tools/cli/}.
  */
 class ForbiddenTextsTest {
 

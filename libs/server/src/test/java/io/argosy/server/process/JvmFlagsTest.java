@@ -1,0 +1,37 @@
+package io.argosy.server.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.charset.StandardCharsets;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The flags of the start script that depend on the Java version. */
+final class JvmFlagsTest {
+
+    @ParameterizedTest
+    @CsvSource({
+        "17.0.15+6-Debian-1deb12u1, false",
+        "21.0.7+6-LTS, false",
+        "25-ea+15-1670, false",
+        "25+36-3489, true",
+        "25.0.3+9-LTS, true",
+        "26.0.1+8, true",
+        "27+30, false"
+    })
+    void onlyVersionsThatCacheMachineCodeWithoutCheckingTheCpuAreToldNotTo(String build, boolean told)
+            throws Exception {
+        for (String command : new String[] {"broker", "produce"}) {
+            String script = ". ../../scripts/jvm.sh; java_build=$1 java_major=${1%%[!0-9]*}; jvm_flags $2";
+            Process shell = new ProcessBuilder("sh", "-c", script, "sh", build, command)
+                    .redirectErrorStream(true)
+                    .start();
+            String flags = new String(shell.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+
+            assertThat(shell.waitFor()).as(flags).isZero();
+            assertThat(flags.contains("-XX:+UnlockDiagnosticVMOptions -XX:-AOTAdapterCaching"))
+                    .as(flags)
+                    .isEqualTo(told);
+        }
+    }
+}

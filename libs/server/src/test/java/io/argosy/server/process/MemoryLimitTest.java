@@ -1,0 +1,90 @@
+package io.argosy.server.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * How much memory the start script takes a machine, container or service to have; from it comes the heap of a broker.
+ */
+final class MemoryLimitTest {
+
+    private static final String SERVICE = "/system.slice/system-argosy\\x2dbroker.slice/argosy-broker@1.service";
+
+    @TempDir
+    private Path root;
+
+    @BeforeEach
+    void machineWithFourGibibytes() throws IOException {
+        write("/proc/meminfo", "MemTotal:        4194304 kB\nMemFree:          100000 kB");
+    }
+
+    @Test
+    void machineWithoutLimitsHasAllItsMemory() throws Exception {
+        write("/proc/self/cgroup", "0::/user.slice");
+        write("/sys/fs/cgroup/user.slice/memory.max", "max");
+
+        assertThat(mebibytes()).isEqualTo(4096);
+    }
+
+    @Test
+    void serviceHasWhatSystemdGivesIt() throws Exception {
+        write("/proc/self/cgroup", "0::" + SERVICE);
+        write("/sys/fs/cgroup" + SERVICE + "/memory.max", "1073741824");
+
+        assertThat(mebibytes()).isEqualTo(1024);
+    }
+
+    @Test
+    void limitOfASliceHoldsForItsServices() throws Exception {
+        write("/proc/self/cgroup", "0::" + SERVICE);
+        write("/sys/fs/cgroup" + SERVICE + "/memory.max", "max");
+        write("/sys/fs/cgroup/system.slice/memory.max", "2147483648");
+
+        assertThat(mebibytes()).isEqualTo(2048);
+    }
+
+    @Test
+    void olderSystemsKeepTheLimitInAFolderOfTheirOwn() throws Exception {
+        write("/proc/self/cgroup", "5:cpu,cpuacct:/\n4:hugetlb,memory:" + SERVICE + "\n0::/");
+        write("/sys/fs/cgroup/memory/memory.limit_in_bytes", "9223372036854771712");
+        write("/sys/fs/cgroup/memory" + SERVICE + "/memory.limit_in_bytes", "805306368");
+
+        assertThat(mebibytes()).isEqualTo(768);
+    }
+
+    /** It sees its own group as the top one, and may be told the path that the machine has for it. */
+    @Test
+    void containerHasTheLimitAtTheTop() throws Exception {
+        write("/proc/self/cgroup", "0::/docker/0123abcd");
+        write("/sys/fs/cgroup/memory.max", "536870912");
+
+        assertThat(mebibytes()).isEqualTo(512);
+    }
+
+    private void write(String file, String text) throws IOException {
+        Path path = root.resolve(file.substring(1));
+        Files.createDirectories(path.getParent());
+        Files.writeString(path, text + "\n");
+    }
+
+    private long mebibytes() throws Exception {
+        Process shell = new ProcessBuilder(
+                        "sh",
+                        "-c",
+                        ". ../../scripts/jvm.sh; find_memory \"$1\"; echo $memory_mib",
+                        "sh",
+                        root.toString())
+                .redirectErrorStream(true)
+                .start();
+        String output = new String(shell.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertThat(shell.waitFor()).as(output).isZero();
+        return Long.parseLong(output.strip());
+    }
+}

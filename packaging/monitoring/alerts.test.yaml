@@ -1,0 +1,579 @@
+# For "promtool test rules packaging/monitoring/alerts.test.yaml": each alert in a case where it comes, and in one where it does not.
+rule_files: [alerts.yaml]
+evaluation_interval: 30s
+tests:
+  - name: "ArgosyProcessDown: a process that answers, one that does not, and one that is none of Argosy"
+    interval: 1m
+    input_series:
+      - series: 'up{job="argosy",instance="a:1"}'
+        values: 1x10
+      - series: 'up{job="argosy",instance="b:1"}'
+        values: 1 0x10
+      - series: 'up{job="node",instance="b:9100"}'
+        values: 0x10
+    alert_rule_test:
+      - alertname: ArgosyProcessDown
+        eval_time: 1m
+        exp_alerts: []
+      - alertname: ArgosyProcessDown
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {job: argosy, instance: "b:1", severity: critical}
+            exp_annotations: {summary: "b:1 is not responding"}
+  - name: "ArgosyNothingScraped: the last process ends after two minutes"
+    interval: 1m
+    input_series:
+      - series: 'argosy_up{job="argosy",instance="a:1"}'
+        values: 1 1 1 stale
+    alert_rule_test:
+      - alertname: ArgosyNothingScraped
+        eval_time: 2m
+        exp_alerts: []
+      - alertname: ArgosyNothingScraped
+        eval_time: 9m
+        exp_alerts:
+          - exp_labels: {severity: critical}
+            exp_annotations: {summary: "Prometheus cannot scrape any broker or name server"}
+  - name: ArgosyConnectionsNearlyFull
+    interval: 1m
+    input_series:
+      - series: 'argosy_client_connections{job="argosy",instance="a:1"}'
+        values: 89x20
+      - series: 'argosy_client_connections_max{job="argosy",instance="a:1"}'
+        values: 100x20
+      - series: 'argosy_client_connections{job="argosy",instance="b:1"}'
+        values: 50 91x20
+      - series: 'argosy_client_connections_max{job="argosy",instance="b:1"}'
+        values: 100x20
+    alert_rule_test:
+      - alertname: ArgosyConnectionsNearlyFull
+        eval_time: 5m
+        exp_alerts: []
+      - alertname: ArgosyConnectionsNearlyFull
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {job: argosy, instance: "b:1", severity: warning}
+            exp_annotations: {summary: "b:1 has 91 client connections and is close to its limit"}
+  - name: ArgosyCertificateEnds
+    interval: 1m
+    input_series:
+      - series: 'argosy_client_certificate_seconds{job="argosy",instance="a:1"}'
+        values: 1209600x20
+      - series: 'argosy_client_certificate_renew_seconds{job="argosy",instance="a:1"}'
+        values: 0x20
+      - series: 'argosy_client_certificate_seconds{job="argosy",instance="b:1"}'
+        values: 1209600x10 1123200x10
+      - series: 'argosy_client_certificate_renew_seconds{job="argosy",instance="b:1"}'
+        values: 0x10 -86400x10
+    alert_rule_test:
+      - alertname: ArgosyCertificateEnds
+        eval_time: 10m
+        exp_alerts: []
+      - alertname: ArgosyCertificateEnds
+        eval_time: 18m
+        exp_alerts:
+          - exp_labels: {job: argosy, instance: "b:1", severity: warning}
+            exp_annotations: {summary: "The certificate that b:1 presents to clients expires in 13d 0h 0m 0s"}
+  - name: ArgosyClientMemoryFull
+    interval: 1m
+    input_series:
+      - series: 'argosy_client_request_bytes{job="argosy",instance="a:1"}'
+        values: 10 95x10
+      - series: 'argosy_client_request_bytes_max{job="argosy",instance="a:1"}'
+        values: 100x10
+      - series: 'argosy_client_answer_bytes{job="argosy",instance="a:1"}'
+        values: 10x10
+      - series: 'argosy_client_answer_bytes_max{job="argosy",instance="a:1"}'
+        values: 100x10
+      - series: 'argosy_client_answer_bytes{job="argosy",instance="b:1"}'
+        values: 10 96x10
+      - series: 'argosy_client_answer_bytes_max{job="argosy",instance="b:1"}'
+        values: 100x10
+      - series: 'argosy_client_answer_bytes{job="argosy",instance="c:1"}'
+        values: 90x10
+      - series: 'argosy_client_answer_bytes_max{job="argosy",instance="c:1"}'
+        values: 100x10
+    alert_rule_test:
+      - alertname: ArgosyClientMemoryFull
+        eval_time: 1m
+        exp_alerts: []
+      - alertname: ArgosyClientMemoryFull
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {job: argosy, instance: "a:1", severity: warning}
+            exp_annotations: {summary: "a:1 is low on memory for client requests or responses; requests are delayed or rejected"}
+          - exp_labels: {job: argosy, instance: "b:1", severity: warning}
+            exp_annotations: {summary: "b:1 is low on memory for client requests or responses; requests are delayed or rejected"}
+  - name: "ArgosyNameTaken: a name server that refuses a replica, and a replica that finds a copy"
+    interval: 1m
+    input_series:
+      - series: 'argosy_namesrv_refused{job="argosy",instance="a:1"}'
+        values: 0 0 0 0 0 1x10
+      - series: 'argosy_raft_copies_total{job="argosy",instance="b:1"}'
+        values: 0 0 0 0 0 1x10
+      - series: 'argosy_raft_copies_total{job="argosy",instance="c:1"}'
+        values: 0x15
+    alert_rule_test:
+      - alertname: ArgosyNameTaken
+        eval_time: 4m
+        exp_alerts: []
+      - alertname: ArgosyNameTaken
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {job: argosy, instance: "a:1", severity: critical}
+            exp_annotations: {summary: "a:1 is rejecting a process with a duplicate identity"}
+          - exp_labels: {job: argosy, instance: "b:1", severity: critical}
+            exp_annotations: {summary: "b:1 is rejecting a process with a duplicate identity"}
+  - name: ArgosyNoLeader
+    interval: 1m
+    input_series:
+      - series: 'argosy_raft_leader_known{job="argosy",instance="a:1"}'
+        values: 1x10
+      - series: 'argosy_raft_leader_known{job="argosy",instance="b:1"}'
+        values: 1 1 0x10
+    alert_rule_test:
+      - alertname: ArgosyNoLeader
+        eval_time: 2m
+        exp_alerts: []
+      - alertname: ArgosyNoLeader
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {job: argosy, instance: "b:1", severity: critical}
+            exp_annotations: {summary: "b:1 has no leader; its clients cannot send or receive"}
+  - name: "ArgosyLeaderChangesOften: one change in three minutes, and one a minute"
+    interval: 1m
+    input_series:
+      - series: 'argosy_raft_leader_changes_total{job="argosy",instance="a:1"}'
+        values: 0 0 0 1 1 1 2 2 2 3x20
+      - series: 'argosy_raft_leader_changes_total{job="argosy",instance="b:1"}'
+        values: 0+1x20
+    alert_rule_test:
+      - alertname: ArgosyLeaderChangesOften
+        eval_time: 2m
+        exp_alerts: []
+      - alertname: ArgosyLeaderChangesOften
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {job: argosy, instance: "b:1", severity: warning}
+            exp_annotations: {summary: "b:1 saw the leader change 10 times in ten minutes"}
+  - name: "ArgosyReplicaUnreachable: a follower knows nothing of its peers, and says 0 of them"
+    interval: 1m
+    input_series:
+      - series: 'argosy_raft_peer_reachable{job="argosy",instance="a:1",peer="2"}'
+        values: 1x10
+      - series: 'argosy_raft_peer_reachable{job="argosy",instance="a:1",peer="3"}'
+        values: 1 0x10
+      - series: 'argosy_raft_peer_reachable{job="argosy",instance="b:1",peer="1"}'
+        values: 0x10
+      - series: 'argosy_raft_leader{job="argosy",instance="a:1"}'
+        values: 1x10
+      - series: 'argosy_raft_leader{job="argosy",instance="b:1"}'
+        values: 0x10
+    alert_rule_test:
+      - alertname: ArgosyReplicaUnreachable
+        eval_time: 1m
+        exp_alerts: []
+      - alertname: ArgosyReplicaUnreachable
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {job: argosy, instance: "a:1", peer: "3", severity: warning}
+            exp_annotations: {summary: "The leader a:1 cannot reach replica 3"}
+  - name: ArgosyReplicaLags
+    interval: 1m
+    input_series:
+      - series: 'argosy_raft_follower_lag_seconds{job="argosy",instance="a:1",peer="2"}'
+        values: 9x20
+      - series: 'argosy_raft_follower_lag_seconds{job="argosy",instance="a:1",peer="3"}'
+        values: 0 60x20
+    alert_rule_test:
+      - alertname: ArgosyReplicaLags
+        eval_time: 5m
+        exp_alerts: []
+      - alertname: ArgosyReplicaLags
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {job: argosy, instance: "a:1", peer: "3", severity: warning}
+            exp_annotations: {summary: "Replica 3 is behind the leader a:1 by 1m 0s"}
+  - name: ArgosyNameServerMissing
+    interval: 1m
+    input_series:
+      - series: 'argosy_registration_accepted{job="argosy",instance="a:1",name_server="n1:8082"}'
+        values: 1x10
+      - series: 'argosy_registration_accepted{job="argosy",instance="a:1",name_server="n2:8082"}'
+        values: 1 0x10
+    alert_rule_test:
+      - alertname: ArgosyNameServerMissing
+        eval_time: 1m
+        exp_alerts: []
+      - alertname: ArgosyNameServerMissing
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {job: argosy, instance: "a:1", name_server: "n2:8082", severity: warning}
+            exp_annotations: {summary: "Name server n2:8082 has no route to a:1"}
+  - name: "ArgosyClockWrong: one clock is late"
+    interval: 1m
+    input_series:
+      - series: 'argosy_clock_ahead_seconds{job="argosy",instance="a:1"}'
+        values: 4x10
+      - series: 'argosy_clock_ahead_seconds{job="argosy",instance="b:1"}'
+        values: 0 -90x10
+    alert_rule_test:
+      - alertname: ArgosyClockWrong
+        eval_time: 1m
+        exp_alerts: []
+      - alertname: ArgosyClockWrong
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {job: argosy, instance: "b:1", severity: warning}
+            exp_annotations: {summary: "The clock of b:1 differs by 1m 30s from those of the other replicas"}
+  - name: ArgosyNoRoom
+    interval: 1m
+    input_series:
+      - series: 'argosy_log_disk_full{job="argosy",instance="a:1"}'
+        values: 0x10
+      - series: 'argosy_log_disk_full{job="argosy",instance="b:1"}'
+        values: 0 1x10
+    alert_rule_test:
+      - alertname: ArgosyNoRoom
+        eval_time: 0m
+        exp_alerts: []
+      - alertname: ArgosyNoRoom
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {job: argosy, instance: "b:1", severity: critical}
+            exp_annotations: {summary: "b:1 has no space for new messages"}
+  - name: ArgosyDiskNearlyFull
+    interval: 1m
+    input_series:
+      - series: 'argosy_disk_free_ratio{job="argosy",instance="a:1"}'
+        values: 0.2x20
+      - series: 'argosy_disk_free_ratio{job="argosy",instance="b:1"}'
+        values: 0.2 0.125x20
+    alert_rule_test:
+      - alertname: ArgosyDiskNearlyFull
+        eval_time: 5m
+        exp_alerts: []
+      - alertname: ArgosyDiskNearlyFull
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {job: argosy, instance: "b:1", severity: warning}
+            exp_annotations: {summary: "The disk of b:1 has 12.5% left"}
+  - name: ArgosyDiskSlow
+    interval: 1m
+    input_series:
+      - series: 'argosy_log_disk_slow{job="argosy",instance="a:1"}'
+        values: 0 1 0x10
+      - series: 'argosy_log_disk_slow{job="argosy",instance="b:1"}'
+        values: 0 1x10
+    alert_rule_test:
+      - alertname: ArgosyDiskSlow
+        eval_time: 1m
+        exp_alerts: []
+      - alertname: ArgosyDiskSlow
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {job: argosy, instance: "b:1", severity: critical}
+            exp_annotations: {summary: "The disk of b:1 is stalling"}
+  - name: ArgosyDamage
+    interval: 1m
+    input_series:
+      - series: 'argosy_scrub_open{job="argosy",instance="a:1"}'
+        values: 0 2 2 0x20
+      - series: 'argosy_scrub_open{job="argosy",instance="b:1"}'
+        values: 0 2x20
+    alert_rule_test:
+      - alertname: ArgosyDamage
+        eval_time: 9m
+        exp_alerts: []
+      - alertname: ArgosyDamage
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: {job: argosy, instance: "b:1", severity: critical}
+            exp_annotations: {summary: "b:1 has 2 corrupt locations that have not been repaired"}
+  - name: "ArgosyMessagesLostUnread: one trim deletes 5,000 unread messages of one group; a follower that catches up counts old losses"
+    interval: 1m
+    input_series:
+      - series: 'argosy_raft_leader{job="argosy",instance="a:1"}'
+        values: 1x120
+      - series: 'argosy_raft_leader{job="argosy",instance="b:1"}'
+        values: 0x120
+      - series: 'argosy_group_deleted_unread_total{job="argosy",instance="a:1",group="billing",topic="orders"}'
+        values: 0x4 5000x30
+      - series: 'argosy_group_deleted_unread_total{job="argosy",instance="a:1",group="shipping",topic="orders"}'
+        values: 7x40
+      - series: 'argosy_group_deleted_unread_total{job="argosy",instance="b:1",group="shipping",topic="orders"}'
+        values: 0x4 7x30
+      - series: 'argosy_group_deleted_unread_total{job="argosy",instance="a:1",group="%REDRIVE%billing",topic="%DLQ%billing"}'
+        values: 0x4 9x30
+    alert_rule_test:
+      - alertname: ArgosyMessagesLostUnread
+        eval_time: 4m
+        exp_alerts: []
+      - alertname: ArgosyMessagesLostUnread
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {job: argosy, group: billing, topic: orders, severity: critical}
+            exp_annotations: {summary: "Messages of orders were deleted before consumer group billing had read them"}
+      - alertname: ArgosyMessagesLostUnread
+        eval_time: 30m
+        exp_alerts: []
+  - name: ArgosyTopicFull
+    interval: 1m
+    input_series:
+      - series: 'argosy_topics_full{job="argosy",instance="a:1"}'
+        values: 0 2x10
+      - series: 'argosy_topics_full{job="argosy",instance="b:1"}'
+        values: 0x10
+    alert_rule_test:
+      - alertname: ArgosyTopicFull
+        eval_time: 0m
+        exp_alerts: []
+      - alertname: ArgosyTopicFull
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {job: argosy, instance: "a:1", severity: critical}
+            exp_annotations: {summary: "2 topics reject sends because they retain unread messages for a lagging consumer group"}
+  - name: ArgosyConsumerGroupLags
+    interval: 1m
+    input_series:
+      - series: 'argosy_raft_leader{job="argosy",instance="a:1"}'
+        values: 1x120
+      - series: 'argosy_raft_leader{job="argosy",instance="b:1"}'
+        values: 0x120
+      - series: 'argosy_group_lag_seconds{job="argosy",instance="a:1",group="billing",topic="orders"}'
+        values: 600 1200x30
+      - series: 'argosy_group_lag_seconds{job="argosy",instance="b:1",group="billing",topic="orders"}'
+        values: 600 1100x30
+      - series: 'argosy_group_lag_seconds{job="argosy",instance="a:1",group="shipping",topic="orders"}'
+        values: 900x30
+      - series: 'argosy_group_lag_seconds{job="argosy",instance="b:1",group="shipping",topic="orders"}'
+        values: 5000x30
+      - series: 'argosy_group_lag_seconds{job="argosy",instance="a:1",group="%REDRIVE%billing",topic="%DLQ%billing"}'
+        values: 5000x30
+    alert_rule_test:
+      - alertname: ArgosyConsumerGroupLags
+        eval_time: 5m
+        exp_alerts: []
+      - alertname: ArgosyConsumerGroupLags
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {job: argosy, group: billing, topic: orders, severity: warning}
+            exp_annotations: {summary: "Consumer group billing has not acknowledged its oldest message in orders for 20m 0s"}
+  - name: "ArgosyConsumerGroupSoonLate: 100 arrive and 80 are taken, so it is late after 75 minutes"
+    interval: 1m
+    input_series:
+      - series: 'argosy_raft_leader{job="argosy",instance="a:1"}'
+        values: 1x80
+      - series: 'argosy_group_lag_seconds{job="argosy",instance="a:1",group="billing",topic="orders"}'
+        values: 0+12x80
+      - series: 'argosy_group_lag_seconds{job="argosy",instance="a:1",group="steady",topic="orders"}'
+        values: 800x80
+      - series: 'argosy_group_lag_seconds{job="argosy",instance="a:1",group="paused",topic="orders"}'
+        values: 0+60x80
+      - series: 'argosy_group_paused{job="argosy",instance="a:1",group="paused"}'
+        values: 1x80
+    alert_rule_test:
+      - alertname: ArgosyConsumerGroupSoonLate
+        eval_time: 40m
+        exp_alerts: []
+      - alertname: ArgosyConsumerGroupSoonLate
+        eval_time: 50m
+        exp_alerts:
+          - exp_labels: {job: argosy, group: billing, topic: orders, severity: info}
+            exp_annotations: {summary: "At this rate consumer group billing will exceed the lag threshold in orders within 30 minutes"}
+      - alertname: ArgosyConsumerGroupSoonLate
+        eval_time: 77m
+        exp_alerts: []
+  - name: "ArgosyEverythingFails: the only alert of a group that waits"
+    interval: 1m
+    input_series:
+      - series: 'argosy_raft_leader{job="argosy",instance="a:1"}'
+        values: 1x60
+      - series: 'argosy_group_all_fail{job="argosy",instance="a:1",group="billing",topic="orders"}'
+        values: 0 1x40 0x10
+      - series: 'argosy_group_lag_seconds{job="argosy",instance="a:1",group="billing",topic="orders"}'
+        values: 0+60x41 0x10
+    alert_rule_test:
+      - alertname: ArgosyEverythingFails
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {job: argosy, group: billing, topic: orders, severity: warning}
+            exp_annotations: {summary: "All messages that consumer group billing receives from orders fail, so it is backing off. Nothing is lost within the retention period; see argosy topic alter --retention. For poison messages, see argosy dlq move and argosy group alter --if-all-fail go-on"}
+      - alertname: ArgosyConsumerGroupLags
+        eval_time: 30m
+        exp_alerts: []
+      - alertname: ArgosyConsumerGroupSoonLate
+        eval_time: 30m
+        exp_alerts: []
+      - alertname: ArgosyEverythingFails
+        eval_time: 43m
+        exp_alerts: []
+  - name: "ArgosyNewDeadLetters: the first letter of a group"
+    interval: 1m
+    input_series:
+      - series: 'argosy_raft_leader{job="argosy",instance="a:1"}'
+        values: 1x120
+      - series: 'argosy_raft_leader{job="argosy",instance="b:1"}'
+        values: 0x120
+      - series: 'argosy_group_dead_letters_total{job="argosy",instance="a:1",group="billing"}'
+        values: 0x4 1x30
+      - series: 'argosy_group_dead_letters_total{job="argosy",instance="b:1",group="billing"}'
+        values: 0x4 1x30
+      - series: 'argosy_group_dead_letters_total{job="argosy",instance="a:1",group="shipping"}'
+        values: 12x40
+    alert_rule_test:
+      - alertname: ArgosyNewDeadLetters
+        eval_time: 4m
+        exp_alerts: []
+      - alertname: ArgosyNewDeadLetters
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {job: argosy, group: billing, severity: warning}
+            exp_annotations: {summary: "Consumer group billing has new messages in its dead-letter queue"}
+      - alertname: ArgosyNewDeadLetters
+        eval_time: 30m
+        exp_alerts: []
+  - name: ArgosyConsumerGroupPaused
+    interval: 1m
+    input_series:
+      - series: 'argosy_raft_leader{job="argosy",instance="a:1"}'
+        values: 1x120
+      - series: 'argosy_raft_leader{job="argosy",instance="b:1"}'
+        values: 0x120
+      - series: 'argosy_group_paused{job="argosy",instance="a:1",group="billing"}'
+        values: 0 1x10
+      - series: 'argosy_group_paused{job="argosy",instance="b:1",group="billing"}'
+        values: 0 1x10
+      - series: 'argosy_group_paused{job="argosy",instance="a:1",group="shipping"}'
+        values: 0x10
+    alert_rule_test:
+      - alertname: ArgosyConsumerGroupPaused
+        eval_time: 0m
+        exp_alerts: []
+      - alertname: ArgosyConsumerGroupPaused
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {job: argosy, group: billing, severity: info}
+            exp_annotations: {summary: "Consumer group billing is paused and receives no messages"}
+  - name: ArgosyTransactionsParked
+    interval: 1m
+    input_series:
+      - series: 'argosy_transactions_parked{job="argosy",instance="a:1"}'
+        values: 0 5x10
+      - series: 'argosy_transactions_parked{job="argosy",instance="b:1"}'
+        values: 0x10
+    alert_rule_test:
+      - alertname: ArgosyTransactionsParked
+        eval_time: 0m
+        exp_alerts: []
+      - alertname: ArgosyTransactionsParked
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {job: argosy, severity: warning}
+            exp_annotations: {summary: "5 transactions are parked because their producers did not resolve them"}
+  - name: ArgosyDelayedMessagesLate
+    interval: 1m
+    input_series:
+      - series: 'argosy_waiting_overdue_seconds{job="argosy",instance="a:1"}'
+        values: 0 90x10
+      - series: 'argosy_waiting_overdue_seconds{job="argosy",instance="b:1"}'
+        values: 0x10
+    alert_rule_test:
+      - alertname: ArgosyDelayedMessagesLate
+        eval_time: 1m
+        exp_alerts: []
+      - alertname: ArgosyDelayedMessagesLate
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {job: argosy, severity: critical}
+            exp_annotations: {summary: "Delayed messages are 1m 30s late"}
+  - name: "ArgosyHeldMemoryFull: one use gets half of the memory at most"
+    interval: 1m
+    input_series:
+      - series: 'argosy_working_memory_bytes{job="argosy",instance="a:1",use="held_messages"}'
+        values: 10 48x10
+      - series: 'argosy_working_memory_bytes{job="argosy",instance="a:1",use="message_groups"}'
+        values: 40x10
+      - series: 'argosy_working_memory_bytes_max{job="argosy",instance="a:1"}'
+        values: 100x10
+      - series: 'argosy_working_memory_bytes{job="argosy",instance="b:1",use="held_messages"}'
+        values: 44x10
+      - series: 'argosy_working_memory_bytes_max{job="argosy",instance="b:1"}'
+        values: 100x10
+      - series: 'argosy_working_memory_bytes{job="argosy",instance="c:1",use="held_messages"}'
+        values: 31x10
+      - series: 'argosy_working_memory_bytes{job="argosy",instance="c:1",use="message_groups"}'
+        values: 31x10
+      - series: 'argosy_working_memory_bytes{job="argosy",instance="c:1",use="questions"}'
+        values: 10 31x10
+      - series: 'argosy_working_memory_bytes_max{job="argosy",instance="c:1"}'
+        values: 100x10
+    alert_rule_test:
+      - alertname: ArgosyHeldMemoryFull
+        eval_time: 1m
+        exp_alerts: []
+      - alertname: ArgosyHeldMemoryFull
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {job: argosy, instance: "a:1", use: held_messages, severity: warning}
+            exp_annotations: {summary: "a:1 has no memory left for held_messages; consumers receive fewer messages"}
+          - exp_labels: {job: argosy, instance: "c:1", severity: warning}
+            exp_annotations: {summary: "c:1 has no memory left; consumers receive fewer messages"}
+  - name: "ArgosySecretsDiffer: a name server refuses b, and c still takes the old secret"
+    interval: 1m
+    input_series:
+      - series: 'argosy_registration_secret_refused{job="argosy",instance="a:1",name_server="n:1"}'
+        values: 0x10
+      - series: 'argosy_registration_secret_refused{job="argosy",instance="b:1",name_server="n:1"}'
+        values: 0 1x10
+      - series: 'argosy_cluster_secrets{job="argosy",instance="a:1"}'
+        values: 2 1x10
+      - series: 'argosy_cluster_secrets{job="argosy",instance="c:1"}'
+        values: 2x10
+    alert_rule_test:
+      - alertname: ArgosySecretsDiffer
+        eval_time: 5m
+        exp_alerts: []
+      - alertname: ArgosySecretsDiffer
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {job: argosy, instance: "b:1", severity: warning}
+            exp_annotations: {summary: "b:1 and another server have different cluster secrets"}
+          - exp_labels: {job: argosy, instance: "c:1", severity: warning}
+            exp_annotations: {summary: "c:1 and another server have different cluster secrets"}
+  - name: ArgosyAddressUnreachable
+    interval: 1m
+    input_series:
+      - series: 'probe_success{job="argosy-addresses",instance="a:1"}'
+        values: 1x10
+      - series: 'probe_success{job="argosy-addresses",instance="b:1"}'
+        values: 1 0x10
+      - series: 'probe_success{job="web",instance="c:1"}'
+        values: 0x10
+    alert_rule_test:
+      - alertname: ArgosyAddressUnreachable
+        eval_time: 1m
+        exp_alerts: []
+      - alertname: ArgosyAddressUnreachable
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {job: argosy-addresses, instance: "b:1", severity: critical}
+            exp_annotations: {summary: "Clients are sent to b:1, but cannot reach it"}
+  - name: ArgosyFilterRefused
+    interval: 1m
+    input_series:
+      - series: 'argosy_group_filter_refused{job="argosy",instance="a:1",group="billing"}'
+        values: 0 1x10
+      - series: 'argosy_group_filter_refused{job="argosy",instance="a:1",group="mailer"}'
+        values: 0x10
+      - series: 'argosy_raft_leader{job="argosy",instance="a:1"}'
+        values: 1x10
+    alert_rule_test:
+      - alertname: ArgosyFilterRefused
+        eval_time: 1m
+        exp_alerts: []
+      - alertname: ArgosyFilterRefused
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {job: argosy, group: billing, severity: warning}
+            exp_annotations: {summary: "A consumer of group billing receives nothing from a topic because its filter was rejected"}

@@ -1,0 +1,189 @@
+package io.argosy.cli;
+
+import io.argosy.cli.CommandHelp.Section;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import picocli.CommandLine;
+import picocli.CommandLine.Model.ArgSpec;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+
+/** Renders the pages of docs/reference/cli from the help texts of the commands. */
+final class CliReference {
+
+    private static final String GENERATED =
+            "<!-- Generated from the help texts by CliReferenceTest. Do not edit: see README.md#update-this-reference. -->";
+
+    private static final String INDEX = """
+            # CLI reference
+
+            This reference describes every `argosy` command. `argosy COMMAND --help` prints the same information.
+
+            ## Commands
+
+            %s
+            ## Common options
+
+            Commands that contact a cluster accept the following options. You can put them before or after the command:
+            `argosy -o json topic list` and `argosy topic list -o json` are equivalent.
+
+            %s
+            Each option that lists an environment variable takes its value from the command line, then from that
+            variable, then from the current [profile](profile.md). Two rules keep the credentials of one cluster from being
+            sent to another:
+
+            - If you pass `--profile`, the environment variables are ignored.
+            - If you pass `--endpoints` or set `ARGOSY_ENDPOINTS`, no profile is used unless you also pass `--profile`.
+
+            ## Exit codes
+
+            | Code | Meaning |
+            |---|---|
+            %s
+            `argosy broker`, `argosy namesrv`, `argosy chaos run` and `argosy sim` start separate programs, which have their
+            own exit codes.
+
+            Errors are written to standard error. With `-o json` or `-o jsonl`, an error is a JSON object with the fields
+            `kind`, `exitCode` and `message`.
+
+            ## Shell completion
+
+            To enable completion in the current Bash or Zsh session, run:
+
+            ```console
+            $ source <(argosy generate-completion)
+            ```
+
+            Add the line to `~/.bashrc` or `~/.zshrc` to make it permanent. The Debian package installs Bash completion for you.
+
+            The script completes commands, options, and the names of topics, consumer groups and profiles. It requests topic
+            and consumer group names from the cluster, so it needs the cluster secret or a user, from the command line, the
+            environment or a profile.
+
+            ## Update this reference
+
+            These pages are generated from the help texts, and a test fails when they are out of date. After you change a help
+            text, run this command in the repository:
+
+            ```console
+            $ mvn -pl tools/cli -am test -Dtest=CliReferenceTest -Dsurefire.failIfNoSpecifiedTests=false -Dargosy.golden=write
+            ```
+            """;
+
+    private CliReference() {}
+
+    /** Returns the content of each page by its file name. */
+    static Map<String, String> pages(CommandSpec root) {
+        Map<String, String> pages = new TreeMap<>();
+        for (CommandSpec command : subcommands(root)) {
+            pages.put(command.name() + ".md", GENERATED + "\n\n" + page(command));
+        }
+        String exitCodes = root.usageMessage().exitCodeList().entrySet().stream()
+                .map(code -> row(code.getKey(), code.getValue()))
+                .collect(Collectors.joining());
+        String options = table(
+                "Option",
+                GlobalOptionPreprocessor.all().stream()
+                        .sorted(Comparator.comparing(Section::of))
+                        .toList());
+        pages.put("README.md", GENERATED + "\n\n" + INDEX.formatted(commandTable(root), options, exitCodes));
+        return pages;
+    }
+
+    private static String page(CommandSpec command) {
+        List<String> blocks = new ArrayList<>(blocks("#", command));
+        subcommands(command).forEach(subcommand -> blocks.addAll(blocks("##", subcommand)));
+        blocks.add("See also: [all commands](README.md#commands), [exit codes](README.md#exit-codes).\n");
+        return String.join("\n", blocks);
+    }
+
+    private static List<String> blocks(String level, CommandSpec command) {
+        List<String> blocks = new ArrayList<>();
+        blocks.add(level + " " + command.qualifiedName() + "\n");
+        blocks.add(String.join("\n\n", description(command)) + "\n");
+        if (!command.subcommands().isEmpty()) {
+            blocks.add(commandTable(command));
+            return blocks;
+        }
+        blocks.add("Usage: `" + CommandHelp.synopsis(command) + "`\n");
+        blocks.add(table("Argument", CommandHelp.arguments(command)));
+        Set<String> global =
+                GlobalOptionPreprocessor.all().stream().map(CliReference::row).collect(Collectors.toSet());
+        List<OptionSpec> options = Arrays.stream(Section.values())
+                .flatMap(section -> CommandHelp.options(command, section).stream())
+                .filter(option -> !option.usageHelp() && !option.versionHelp())
+                .toList();
+        boolean hasAllGlobal = options.stream().map(CliReference::row).toList().containsAll(global);
+        blocks.add(table(
+                "Option",
+                options.stream()
+                        .filter(option -> !hasAllGlobal || !global.contains(row(option)))
+                        .toList()));
+        if (hasAllGlobal) {
+            blocks.add("This command accepts the [common options](README.md#common-options).\n");
+        }
+        blocks.add(CommandHelp.examples(command).stream()
+                .map(example -> "$ " + example + "\n")
+                .collect(Collectors.joining("", "```console\n", "```\n")));
+        blocks.removeIf(String::isEmpty);
+        return blocks;
+    }
+
+    private static String commandTable(CommandSpec parent) {
+        StringBuilder table = new StringBuilder("| Command | Description |\n|---|---|\n");
+        for (CommandSpec command : subcommands(parent)) {
+            String link = parent.parent() == null
+                    ? command.name() + ".md"
+                    : "#" + command.qualifiedName().replace(' ', '-');
+            table.append(row(
+                    "[`" + command.qualifiedName() + "`](" + link + ")",
+                    description(command).get(0)));
+        }
+        return table.toString();
+    }
+
+    private static String table(String header, List<? extends ArgSpec> args) {
+        return args.isEmpty()
+                ? ""
+                : args.stream()
+                        .map(CliReference::row)
+                        .collect(Collectors.joining("", "| " + header + " | Description |\n|---|---|\n", ""));
+    }
+
+    private static String row(ArgSpec arg) {
+        String name = arg instanceof OptionSpec option
+                ? String.join(", ", option.names()) + (option.arity().max() == 0 ? "" : " " + option.paramLabel())
+                : arg.paramLabel();
+        return row("`" + name + "`", markdown(String.join(" ", arg.description())));
+    }
+
+    private static String row(String left, String right) {
+        return "| " + left.replace("|", "\\|") + " | " + right.replace("|", "\\|") + " |\n";
+    }
+
+    private static List<String> description(CommandSpec command) {
+        return Arrays.stream(command.usageMessage().description())
+                .map(line -> markdown(String.format(Locale.ROOT, line)))
+                .toList();
+    }
+
+    /** Sets commands, options and variables as code, and escapes the characters that Markdown would interpret. */
+    private static String markdown(String text) {
+        return text.replaceAll("'(argosy [^']*)'|(?<![\\w-])(--[a-z][a-z-]*|\\$[A-Z_]+)", "`$1$2`")
+                .replaceAll("[*<~]", "\\\\$0");
+    }
+
+    private static List<CommandSpec> subcommands(CommandSpec command) {
+        return command.subcommands().values().stream()
+                .map(CommandLine::getCommandSpec)
+                .filter(subcommand -> !subcommand.usageMessage().hidden())
+                .toList();
+    }
+}

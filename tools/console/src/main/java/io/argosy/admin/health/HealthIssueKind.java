@@ -1,0 +1,151 @@
+package io.argosy.admin.health;
+
+import java.util.List;
+import java.util.Locale;
+
+/**
+ * The kinds of health issue, most severe first. The console's overview and menu, {@code argosy cluster status} and
+ * {@code argosy group explain} display {@link HealthIssue}s and have no rules of their own.
+ *
+ * <p>A new kind needs a detection rule, texts in {@code web/troubles.js}, an alert, and a scenario in
+ * {@code EveryTroubleTest}, which fails if one is missing. A threshold shared by a rule and its alert is a
+ * {@link AlertThreshold}. The constant names appear in JSON and must not change.
+ */
+public enum HealthIssueKind {
+    NO_BROKER(Severity.WRONG, ConsolePage.CLUSTER, ExitCodeEffect.FAILS, "ArgosyNothingScraped", "ArgosyProcessDown"),
+    NO_LEADER(Severity.WRONG, ConsolePage.CLUSTER, ExitCodeEffect.FAILS, "ArgosyNoLeader"),
+    NO_ROOM(Severity.WRONG, ConsolePage.CLUSTER, ExitCodeEffect.FAILS, "ArgosyNoRoom"),
+    TOPIC_FULL(Severity.WRONG, ConsolePage.CLUSTER, ExitCodeEffect.FAILS, "ArgosyTopicFull"),
+    REPLICA_DOWN(Severity.WRONG, ConsolePage.CLUSTER, ExitCodeEffect.FAILS, "ArgosyReplicaUnreachable"),
+    REPLICA_UNASKED(Severity.WRONG, ConsolePage.CLUSTER, ExitCodeEffect.FAILS, "ArgosyProcessDown"),
+    DATA_LOST(Severity.WRONG, ConsolePage.CLUSTER, ExitCodeEffect.FAILS, "ArgosyReplicaLags"),
+    DAMAGE(Severity.WRONG, ConsolePage.CLUSTER, ExitCodeEffect.FAILS, "ArgosyDamage"),
+    NAME_TAKEN(Severity.WRONG, ConsolePage.CLUSTER, ExitCodeEffect.FAILS, "ArgosyNameTaken"),
+    SECRETS_DIFFER(Severity.WRONG, ConsolePage.CLUSTER, ExitCodeEffect.FAILS, "ArgosySecretsDiffer"),
+    CLOCK_WRONG(Severity.WRONG, ConsolePage.CLUSTER, ExitCodeEffect.FAILS, "ArgosyClockWrong"),
+    DISK_SLOW(Severity.WRONG, ConsolePage.CLUSTER, ExitCodeEffect.NOTES, "ArgosyDiskSlow"),
+    ADDRESS_UNREACHABLE(Severity.WRONG, ConsolePage.CLUSTER, ExitCodeEffect.NOTES, "ArgosyAddressUnreachable"),
+    FIFO_TOPIC_SPLIT(Severity.WRONG, ConsolePage.CLUSTER, ExitCodeEffect.NOTES),
+    DELAYED_LATE(Severity.WRONG, ConsolePage.TIMERS, ExitCodeEffect.NOTES, "ArgosyDelayedMessagesLate"),
+    ALL_FAIL(Severity.WRONG, ConsolePage.GROUPS, ExitCodeEffect.NOTES, "ArgosyEverythingFails"),
+    NO_CONSUMER(Severity.WRONG, ConsolePage.GROUPS, ExitCodeEffect.NOTES, "ArgosyConsumerGroupLags"),
+    FEWER(Severity.WRONG, ConsolePage.GROUPS, ExitCodeEffect.NOTES, "ArgosyConsumerGroupLags"),
+    GROWS(
+            Severity.WRONG,
+            ConsolePage.GROUPS,
+            ExitCodeEffect.NOTES,
+            "ArgosyConsumerGroupLags",
+            "ArgosyConsumerGroupSoonLate"),
+    STANDS(Severity.WRONG, ConsolePage.GROUPS, ExitCodeEffect.NOTES, "ArgosyConsumerGroupLags"),
+    REFUSED_FILTER(Severity.WRONG, ConsolePage.GROUPS, ExitCodeEffect.NOTES, "ArgosyFilterRefused"),
+    DIFFERENT_FILTERS(Severity.WRONG, ConsolePage.GROUPS, ExitCodeEffect.NOTES),
+    DIFFERENT_TOPICS(Severity.WRONG, ConsolePage.GROUPS, ExitCodeEffect.NOTES, "ArgosyConsumerGroupLags"),
+    SAME_CLIENT_ID(Severity.WRONG, ConsolePage.GROUPS, ExitCodeEffect.NOTES),
+
+    NOT_KNOWN(Severity.LATE, ConsolePage.CLUSTER, ExitCodeEffect.NOTES),
+    PARKED(Severity.LATE, ConsolePage.TRANSACTIONS, ExitCodeEffect.NOTES, "ArgosyTransactionsParked"),
+    LETTERS_AGAIN(Severity.LATE, ConsolePage.DEAD, ExitCodeEffect.NOTES, "ArgosyNewDeadLetters"),
+    LETTERS(Severity.LATE, ConsolePage.DEAD, ExitCodeEffect.NOTES, "ArgosyNewDeadLetters"),
+    FAILURE(Severity.LATE, ConsolePage.GROUPS, ExitCodeEffect.NOTES, "ArgosyConsumerGroupLags"),
+    FAILING(Severity.LATE, ConsolePage.GROUPS, ExitCodeEffect.NOTES, "ArgosyConsumerGroupLags"),
+    ABSENT_FILTER(Severity.LATE, ConsolePage.GROUPS, ExitCodeEffect.NOTES, "ArgosyConsumerGroupLags"),
+    LEFT_TOPIC(Severity.LATE, ConsolePage.GROUPS, ExitCodeEffect.NOTES, "ArgosyConsumerGroupLags"),
+    DISJOINT_SUBSCRIPTIONS(Severity.LATE, ConsolePage.GROUPS, ExitCodeEffect.NOTES),
+    STAYS(Severity.LATE, ConsolePage.GROUPS, ExitCodeEffect.NOTES, "ArgosyConsumerGroupLags"),
+    LATE(Severity.LATE, ConsolePage.GROUPS, ExitCodeEffect.NOTES, "ArgosyConsumerGroupLags"),
+    SHRINKS(Severity.LATE, ConsolePage.GROUPS, ExitCodeEffect.NOTES, "ArgosyConsumerGroupLags"),
+    REPLICA_CATCHES_UP(Severity.LATE, ConsolePage.CLUSTER, ExitCodeEffect.FAILS, "ArgosyReplicaLags"),
+    REPLICA_LAGS(Severity.LATE, ConsolePage.CLUSTER, ExitCodeEffect.NOTES, "ArgosyReplicaLags"),
+    DISK_NEARLY_FULL(Severity.LATE, ConsolePage.CLUSTER, ExitCodeEffect.NOTES, "ArgosyDiskNearlyFull"),
+    LEADER_CHANGES(Severity.LATE, ConsolePage.CLUSTER, ExitCodeEffect.NOTES, "ArgosyLeaderChangesOften"),
+    NAME_SERVER_MISSING(Severity.LATE, ConsolePage.CLUSTER, ExitCodeEffect.NOTES, "ArgosyNameServerMissing"),
+    CERTIFICATE_ENDS(Severity.LATE, ConsolePage.CLUSTER, ExitCodeEffect.NOTES, "ArgosyCertificateEnds"),
+    CONNECTIONS_FULL(Severity.LATE, ConsolePage.CLUSTER, ExitCodeEffect.NOTES, "ArgosyConnectionsNearlyFull"),
+    CLIENT_MEMORY_FULL(Severity.LATE, ConsolePage.CLUSTER, ExitCodeEffect.NOTES, "ArgosyClientMemoryFull"),
+    HELD_MEMORY_FULL(Severity.LATE, ConsolePage.CLUSTER, ExitCodeEffect.NOTES, "ArgosyHeldMemoryFull"),
+
+    PAUSED(Severity.REST, ConsolePage.GROUPS, ExitCodeEffect.NOTES, "ArgosyConsumerGroupPaused"),
+    LOST_UNREAD(Severity.NOTE, ConsolePage.GROUPS, ExitCodeEffect.NOTES, "ArgosyMessagesLostUnread"),
+    UNPROTECTED(Severity.NOTE, ConsolePage.CLUSTER, ExitCodeEffect.NOTES),
+
+    /** Not an issue: the result of {@code argosy group explain} for a consumer group that keeps up. */
+    KEEPS(Severity.WELL, ConsolePage.GROUPS, ExitCodeEffect.NOTES);
+
+    /** The severity of a health issue. */
+    public enum Severity {
+        /** Critical (red): something has stopped or is lost. */
+        WRONG,
+        /** Warning (amber): the issue may become critical, or needs an operator's decision. */
+        LATE,
+        /** Intentional, such as a paused consumer group. */
+        REST,
+        /** Informational: a past event or a configuration choice. */
+        NOTE,
+        WELL;
+
+        /** Returns whether the issue is counted in the console's overview and flagged in its menu. */
+        public boolean needsAttention() {
+            return this == WRONG || this == LATE;
+        }
+    }
+
+    /** The console page that shows the details of an issue. */
+    public enum ConsolePage {
+        CLUSTER,
+        GROUPS,
+        DEAD,
+        TIMERS,
+        TRANSACTIONS;
+
+        /** Returns whether this page's issues are about a consumer group. */
+        boolean isOfGroups() {
+            return this == GROUPS || this == DEAD;
+        }
+    }
+
+    /**
+     * Whether an issue makes {@code argosy cluster status} fail. New kinds must be notes, because scripts wait for exit
+     * code 0.
+     */
+    private enum ExitCodeEffect {
+        FAILS,
+        NOTES
+    }
+
+    private final Severity level;
+    private final ConsolePage page;
+    private final ExitCodeEffect status;
+
+    @SuppressWarnings("ImmutableEnumChecker") // The list is immutable.
+    private final List<String> alerts;
+
+    HealthIssueKind(Severity level, ConsolePage page, ExitCodeEffect status, String... alerts) {
+        this.level = level;
+        this.page = page;
+        this.status = status;
+        this.alerts = List.of(alerts);
+    }
+
+    public Severity level() {
+        return level;
+    }
+
+    public ConsolePage page() {
+        return page;
+    }
+
+    /** Returns whether the issue makes {@code argosy cluster status} exit with code 5. */
+    public boolean failsStatus() {
+        return status == ExitCodeEffect.FAILS;
+    }
+
+    /** Returns the alerts in {@code packaging/monitoring/alerts.yaml} that fire if the issue persists. */
+    public List<String> alerts() {
+        return alerts;
+    }
+
+    /** Returns the lower-case name of a level or page, as used in JSON and URLs. */
+    public static String word(Enum<?> value) {
+        return value.name().toLowerCase(Locale.ROOT);
+    }
+}
