@@ -1,6 +1,6 @@
 'use strict';
 // Consumes messages of message groups with the official Node.js client, by a push and by a simple consumer, and writes down what
-// it does, in the form of history/FactLog.java. Answers "settled" to "settle", and ends with its standard input.
+// it does, in the form of history/HistoryEventWriter.java. Answers "settled" to "settle", and ends with its standard input.
 // Usage: node ordered.js ENDPOINTS FACTS CLIENT NUMBERS
 // NUMBERS is JSON: the topic, both consumer groups with their numbers, those of the kinds of facts, and sizes of the file.
 

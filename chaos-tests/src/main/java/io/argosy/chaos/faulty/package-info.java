@@ -1,5 +1,5 @@
 /**
- * Disk and clock fault injection for broker processes. {@link FaultyBroker} starts such a broker, and {@link Trouble}
+ * Disk and clock fault injection for broker processes. {@link FaultyBroker} starts such a broker, and {@link FaultControlFile}
  * controls it from the test process. Only chaos tests load these classes.
  */
 @NullMarked

@@ -1,6 +1,6 @@
 /**
  * Records what the clients of a chaos run observed and checks it against the delivery guarantees. Clients write
- * {@link Fact} events to files, and {@link History} checks them. The package does not depend on a cluster, so tests can
+ * {@link HistoryEvent} events to files, and {@link ChaosHistoryChecker} checks them. The package does not depend on a cluster, so tests can
  * construct histories directly.
  */
 @NullMarked

@@ -26,7 +26,7 @@ final class ClientArchitectureTest {
     void onlyOneClassTouchesCallsOfGrpc() {
         noClasses()
                 .that()
-                .haveNameNotMatching("io\\.argosy\\.client\\.internal\\.Call(\\$.*)?")
+                .haveNameNotMatching("io\\.argosy\\.client\\.internal\\.GrpcCall(\\$.*)?")
                 .should()
                 .dependOnClassesThat()
                 .areAssignableTo(ClientCall.class)

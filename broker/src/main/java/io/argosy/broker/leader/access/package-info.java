@@ -1,6 +1,6 @@
 /**
- * Access control for clients. {@link ClientRights} checks each request against this replica's copy of the cluster's
- * users and permissions, without contacting another server. {@link MissingRights} and {@link Noticed} record denied
+ * Access control for clients. {@link ClientAuthorizer} checks each request against this replica's copy of the cluster's
+ * users and permissions, without contacting another server. {@link MissingPermissionTracker} and {@link AccessAuditor} record denied
  * requests for operators. Any thread may call these classes.
  */
 @NullMarked

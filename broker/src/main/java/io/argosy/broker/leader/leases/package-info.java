@@ -1,7 +1,7 @@
 /**
  * Tracks which consumer holds which message. The leader decides this in memory and then replicates its decisions.
  *
- * <p>{@link Subscription} chooses the messages that a consumer receives. {@link HeldMessages} keeps a {@link Delivery}
+ * <p>{@link SubscriptionDispatcher} chooses the messages that a consumer receives. {@link LeaseTable} keeps a {@link UnackedMessage}
  * for each of them until the consumer group has finished with it. A delivery has these states:
  * <ul>
  *   <li>{@code OUT}: the message is leased, and invisible to other consumers until the lease expires.
@@ -18,13 +18,13 @@
  * any          (none)       the message is acknowledged, dead-lettered, skipped or deleted by retention
  * </pre>
  *
- * <p>Each attempt without an acknowledgement has an {@link End}, which determines whether it counts towards the maximum
- * number of attempts. While all messages of a consumer group fail, {@link Outage} counts no attempt and limits
+ * <p>Each attempt without an acknowledgement has an {@link AttemptFailure}, which determines whether it counts towards the maximum
+ * number of attempts. While all messages of a consumer group fail, {@link FailureBackoff} counts no attempt and limits
  * deliveries to occasional trials.
  *
  * <p>The same state exists twice. {@link io.argosy.broker.state.group.ConsumerGroupTable} is the applied state, which the
- * applier thread of every replica maintains. {@link HeldMessages} is the leader's view, which the event loop owns and
- * discards when the term ends. The same progress changes update both. {@link ChangeProposer} replicates these in the
+ * applier thread of every replica maintains. {@link LeaseTable} is the leader's view, which the event loop owns and
+ * discards when the term ends. The same progress changes update both. {@link ProgressReplicator} replicates these in the
  * order of the leader's decisions, with one entry in flight.
  */
 @NullMarked

@@ -1,9 +1,9 @@
 /**
- * Deletes messages that have expired or no longer fit on the disk. In {@link Retention}, the leader proposes a trim
+ * Deletes messages that have expired or no longer fit on the disk. In {@link LogRetention}, the leader proposes a trim
  * index. Each replica then deletes the segments below both the committed trim index and its own flushed state.
  *
- * <p>By default, unread messages are deleted too. {@link DeletedUnread} reports these losses, {@link LastChance} first
- * saves messages that consumers failed to process, and {@link Keeping} saves delayed and half messages.
+ * <p>By default, unread messages are deleted too. {@link UnreadDeletionMonitor} reports these losses, {@link PreTrimHook} first
+ * saves messages that consumers failed to process, and {@link PendingMessageMover} saves delayed and half messages.
  *
  * <p>A topic can instead retain unread messages until its retention period ends. A trim by size then stops at those
  * messages, and the topic rejects sends while they block the trim ({@link FullTopic}). All topics share one log, so

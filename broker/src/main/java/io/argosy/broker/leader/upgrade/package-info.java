@@ -1,7 +1,7 @@
 /**
- * Enables the features of a newer version after a rolling upgrade. In {@link LevelRise}, the leader asks all members
+ * Enables the features of a newer version after a rolling upgrade. In {@link FeatureLevelUpgrader}, the leader asks all members
  * which feature level they support, and raises the group's level once all support a higher one. The level never
- * decreases. An operator can use {@link LevelHold} to postpone the change.
+ * decreases. An operator can use {@link FeatureLevelHold} to postpone the change.
  */
 @NullMarked
 package io.argosy.broker.leader.upgrade;

@@ -1,6 +1,6 @@
 /**
  * The admin gRPC service. {@link AdminListener} serves it on the admin port to holders of the cluster secret, and on
- * the client port to authenticated users. {@link OperatorCalls} lists each RPC with its permissions, audit rule and
+ * the client port to authenticated users. {@link AdminRpcTable} lists each RPC with its permissions, audit rule and
  * handler.
  *
  * <p>Most reads use this replica's applied state. Changes are recorded in the audit log and forwarded to the leader, at

@@ -1,11 +1,11 @@
 /**
- * Connects a broker to the rest of the cluster. {@link Registrar} keeps one stream to each name server, and sends the
- * full state once, changes immediately and a heartbeat every second. {@link OtherGroups} caches the routes of other
- * broker groups, and {@link SettingsCopies} and {@link NewerSettings} copy their settings. An unavailable name server
+ * Connects a broker to the rest of the cluster. {@link NameServerRegistrar} keeps one stream to each name server, and sends the
+ * full state once, changes immediately and a heartbeat every second. {@link BrokerGroupRouteCache} caches the routes of other
+ * broker groups, and {@link ClusterSettingsSync} and {@link TopicAndGroupSettingsSync} copy their settings. An unavailable name server
  * never blocks or stops the broker.
  *
  * <p>The "registrar" thread owns all registration state. Network and applier threads pass events to it.
- * {@link NameServerState.Standing} lists the registration states.
+ * {@link NameServerState.RegistrationStatus} lists the registration states.
  */
 @NullMarked
 package io.argosy.broker.protocol.registration;

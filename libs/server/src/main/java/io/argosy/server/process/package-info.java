@@ -1,6 +1,6 @@
 /**
  * The startup and shutdown code that the main methods of all servers share: configuration loading, exit codes and the
- * shutdown hook. {@link ServerProcess} is the entry point. The package does not depend on the servers it starts.
+ * shutdown hook. {@link ServerLauncher} is the entry point. The package does not depend on the servers it starts.
  */
 @NullMarked
 package io.argosy.server.process;

@@ -1,6 +1,6 @@
 /**
- * Client sessions, shared by brokers and name servers. {@link TelemetryStreams} serves the clients' Telemetry streams,
- * {@link SettingsAnswer} negotiates their settings, and {@link SessionGate} authorizes them. The code runs on network
+ * Client sessions, shared by brokers and name servers. {@link TelemetryStreamHandler} serves the clients' Telemetry streams,
+ * {@link ClientSettingsNegotiator} negotiates their settings, and {@link ClientSessionAuthorizer} authorizes them. The code runs on network
  * threads and must not block.
  */
 @NullMarked

@@ -5,7 +5,7 @@ import io.argosy.proto.v1.ProduceResponse;
 import io.argosy.wire.grpc.IncomingMarshaller;
 import io.grpc.MethodDescriptor;
 
-/** The gRPC method descriptors of the {@code BulkTransfer} streaming service, with custom marshallers for each side. */
+/** The gRPC method descriptors of the {@code Bulk} streaming service, with custom marshallers for each side. */
 public final class BulkRpcDescriptors {
 
     /** The client's descriptor of the {@code Produce} method. */

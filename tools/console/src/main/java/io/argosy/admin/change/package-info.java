@@ -1,5 +1,5 @@
 /**
- * The operations that change a cluster and that both the CLI and the console offer. Each {@code Change} is a record of
+ * The operations that change a cluster and that both the CLI and the console offer. Each {@code ClusterChange} is a record of
  * its parameters, and returns a {@code ChangeResult} with the JSON fields and the text for the operator.
  */
 @NullMarked

@@ -1,5 +1,5 @@
 /**
- * Read-only operations on a cluster. Each {@link Query} returns a typed {@link Report} that defines its JSON form.
+ * Read-only operations on a cluster. Each {@link ClusterQuery} returns a typed {@link QueryResult} that defines its JSON form.
  */
 @NullMarked
 package io.argosy.admin.query;

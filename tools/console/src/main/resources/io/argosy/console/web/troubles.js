@@ -1,4 +1,4 @@
-// Titles and Chinese texts of health issues. The server defines the issues and their severity (TroubleKind).
+// Titles and Chinese texts of health issues. The server defines the issues and their severity (HealthIssueKind).
 
 import { L, clock, commandLine, duration, lang, localizeTimes, n, positional, rate, say } from './components.js';
 
