@@ -79,7 +79,8 @@ public final class Namesrv implements AutoCloseable {
         ReadinessChecks readiness = new ReadinessChecks();
         MetricsAndHealthServer ops =
                 lifecycle.add("ops", MetricsAndHealthServer.start(config.ops(), metrics, readiness));
-        // Port 0 selects a free port, so no broker can have registered here before this start.
+        // After a restart, the route table waits briefly for brokers to register again. That is unnecessary with port 0
+        // (any free port), because no broker can have registered at that port before.
         OptionalLong startNanos =
                 config.registration().port() == 0 ? OptionalLong.empty() : OptionalLong.of(nanoClock.getAsLong());
         RouteTable table = new RouteTable(config.expiry(), startNanos);

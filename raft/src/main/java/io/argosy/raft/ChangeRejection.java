@@ -11,7 +11,7 @@ public record ChangeRejection(Reason reason, String text) {
     public enum Reason {
         /** The leader has not committed an entry in its term yet (R49). Transient. */
         TERM_NOT_OPEN,
-        /** A voter has not reported its log range to this leader yet (D2). Transient. */
+        /** A voter has not yet told this leader which log entries it stores (D2). Transient. */
         NOT_HEARD_YET,
         /** The previous membership change is not committed yet (R50). */
         CHANGE_UNDER_WAY,
@@ -20,9 +20,9 @@ public record ChangeRejection(Reason reason, String text) {
         ID_TAKEN,
         /** This replica ID belonged to a removed member and cannot be reused (R37). */
         ID_RETIRED,
-        /** This store is already a member under another replica ID. */
+        /** The data directory of the new replica already belongs to a member with another replica ID. */
         STORE_TAKEN,
-        /** The server at the address does not have an empty store, or is not the expected replica. */
+        /** The server at the address does not have an empty data directory, or is not the expected replica. */
         WRONG_STORE,
         /** The replica's software version is too old to apply the group's log. */
         OLDER_PROGRAM,
@@ -34,13 +34,17 @@ public record ChangeRejection(Reason reason, String text) {
         /** The replica lags too far behind the leader. */
         NOT_CAUGHT_UP,
         /**
-         * The replica is still backfilling entries before its snapshot, or the removal could lose their last copy (D2).
+         * The replica is still fetching the log entries that precede its snapshot, or the requested removal could lose
+         * the last copy of such entries (D2).
          */
         HOLLOW,
         UNREACHABLE,
         DISK_SLOW,
         LAST_VOTER,
-        /** Too few voters of the new membership respond. It could commit nothing, not even a change that reverts it. */
+        /**
+         * Too few voters of the new membership respond to form a quorum. The group could then commit nothing, not even
+         * a change that restores the old membership.
+         */
         QUORUM_AT_RISK,
         /** No voter is eligible to become the leader. */
         NO_SUCCESSOR,

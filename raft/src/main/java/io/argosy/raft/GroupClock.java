@@ -90,7 +90,10 @@ public final class GroupClock implements InstantSource {
 
     // Guarded by this.
     private final Map<ReplicaId, ClockSample> samples = new HashMap<>();
-    /** The offset from the monotonic clock that {@link #remember} supplied at {@link #rememberedNanos}. */
+    /**
+     * A past value of the group's time, as supplied to {@link #remember} at {@link #rememberedNanos}. It is stored as
+     * an offset from the monotonic clock, and decides which clock to trust if two disagree at startup.
+     */
     private OptionalLong rememberedOffset = OptionalLong.empty();
 
     private long rememberedNanos;
@@ -232,7 +235,8 @@ public final class GroupClock implements InstantSource {
             return;
         }
         compared = true;
-        // After the hold time, the remembered value is obsolete: this replica has been following the group's time.
+        // Use the time supplied to remember() only while it is recent. Later, this replica's current time is the better
+        // reference, because it has been following the group's time.
         boolean isNews = nanos - rememberedNanos <= HOLDS_NANOS;
         long soFar = isNews ? rememberedOffset.orElse(now.offsetMillis) : now.offsetMillis;
         rememberedOffset = OptionalLong.empty();

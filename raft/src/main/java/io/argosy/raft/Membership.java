@@ -107,7 +107,10 @@ public record Membership(
         return members;
     }
 
-    /** Returns whether the replica ID belongs to a different store. */
+    /**
+     * Returns whether the membership lists this replica ID with a different store UUID, that is, with another data
+     * directory.
+     */
     public boolean hasOtherStore(ReplicaId id, UUID storeUuid) {
         return member(id).filter(m -> !m.isStore(storeUuid)).isPresent();
     }

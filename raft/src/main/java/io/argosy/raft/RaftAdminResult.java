@@ -5,7 +5,10 @@ import java.util.Optional;
 /** The result of a membership change or leadership transfer. */
 public sealed interface RaftAdminResult {
 
-    /** Success: the change is committed, the transfer target is the leader, or a dry run found no obstacle. */
+    /**
+     * Success: the membership change is committed, the transfer target is the leader, or a dry run found that the
+     * change would be accepted.
+     */
     record Done() implements RaftAdminResult {}
 
     /** The request had no effect and must be sent to the leader. */

@@ -53,9 +53,9 @@ public record RaftConfig(
                 Duration.ofMillis(10), Duration.ofMillis(50), Duration.ofMillis(300), Duration.ofMillis(600));
 
         /**
-         * The timing of test clusters: a leader keeps its role although a busy machine stalls a thread or the disk for a
-         * second. The longest timeout is below the 2.5 s for which brokers hold a request during an election. A single
-         * replica cannot lose its role, so it keeps the default timing and starts sooner.
+         * Returns longer timeouts for test clusters, so that a leader stays the leader when a busy machine stalls a
+         * thread or the disk for a second. The longest timeout is below the 2.5 s for which brokers delay a request
+         * during an election. A single replica cannot lose leadership, so it uses the default timing and starts sooner.
          */
         public static ElectionTiming relaxed(int replicas) {
             return replicas == 1

@@ -75,7 +75,8 @@ public interface RaftNode extends AutoCloseable {
     interface AdminOperations {
 
         /**
-         * Joins the empty store at the address to the group, then adds it as a learner. Safe to retry.
+         * Adds a new replica as a learner. The server at the address must have an empty data directory, which is first
+         * assigned to this group. Safe to retry.
          *
          * @param peerAddress the host:port; an address for this ID in the local configuration takes precedence (D5)
          * @param services see {@link RaftMember#services()}

@@ -34,9 +34,9 @@ public interface StateMachine {
     }
 
     /**
-     * Returns whether this command is needed to trim the log. If the disk has space, such a command may exceed
-     * {@link RaftConfig.StorageConfig#maxBytes} by up to two segments plus one maximum-size entry. May be called from any
-     * thread.
+     * Returns whether this command must be applied before the log can be trimmed. Such a command is accepted even when
+     * the log has reached {@link RaftConfig.StorageConfig#maxBytes}, provided that the disk has space. It may exceed
+     * that limit by up to two segments plus one maximum-size entry. May be called from any thread.
      */
     default boolean freesSpace(ByteBuffer payload) {
         return false;
@@ -60,8 +60,9 @@ public interface StateMachine {
     void restore(Path folder) throws IOException;
 
     /**
-     * Returns the lowest log index that the state still refers to. A replica whose log starts after it backfills the
-     * missing entries (D2). By default, no entry before a snapshot is needed. May be called from any thread.
+     * Returns the lowest log index whose entry the state machine still needs to read. A replica whose log starts after
+     * that index fetches the missing entries from its peers (D2). By default, no entry before a snapshot is needed. May
+     * be called from any thread.
      */
     default long neededFromIndex() {
         return Long.MAX_VALUE;

@@ -35,7 +35,8 @@ final class BrokerGroupRouteState {
     private List<GroupRetries> retries = List.of();
 
     /**
-     * Set when the broker group expires: its consumer groups that start at the latest offset and consumed its topics.
+     * The consumer groups that consumed this broker group's topics and are configured to start at the latest offset.
+     * The list is filled when the broker group expires.
      */
     private List<GroupRetries> formerReaders = List.of();
 

@@ -111,7 +111,10 @@ final class GroupNameRegistry {
         return startNanos.isPresent() && nowNanos - startNanos.getAsLong() < span.toNanos();
     }
 
-    /** Returns whether the new group listens on an address of the old group, which therefore cannot return there. */
+    /**
+     * Returns whether the registering broker group listens on an address of the group that owns the name. If so, the
+     * owner cannot come back at that address.
+     */
     private static boolean reusesAddressOf(NameReservation owner, ReplicaRegistration newcomer) {
         return places(newcomer.replicas()).stream().anyMatch(owner.places::contains);
     }
@@ -129,7 +132,8 @@ final class GroupNameRegistry {
             owner = new NameReservation(state.fence().groupUuid(), nowNanos);
             owners.put(name, owner);
         }
-        // Subtract the time since the registration with this process, which is already counted here.
+        // The replica reports the total time for which its group has owned the name. Subtract the time since the group
+        // registered with this process, so that it is not counted twice.
         long heldBeforeNanos = state.heldNanos() - (nowNanos - owner.sinceNanos);
         owner.heldBeforeNanos = Math.max(owner.heldBeforeNanos, heldBeforeNanos);
         owner.heardNanos = nowNanos;

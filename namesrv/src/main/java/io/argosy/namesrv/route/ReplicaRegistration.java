@@ -47,7 +47,10 @@ public record ReplicaRegistration(
                 .orElseThrow();
     }
 
-    /** Returns a copy with the given fence, without the topics and retry policies, which are not needed later. */
+    /**
+     * Returns a copy with the given fencing token. The copy omits the topics and retry policies, because they are not
+     * needed after the registration is applied.
+     */
     ReplicaRegistration summary(GroupFencingToken newer) {
         return new ReplicaRegistration(
                 replicaId,

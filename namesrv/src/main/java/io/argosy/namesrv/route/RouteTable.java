@@ -286,8 +286,8 @@ public final class RouteTable {
                 .toList();
         Optional<SeparateNamespaces> newest = told.stream().max(NEWER);
         namespaces = newest.map(known -> Namespaces.of(known.getNamesList())).orElse(Namespaces.NONE);
-        // Replicas of older versions report the same list without this flag. They cannot authorize route queries on
-        // behalf of other clients either.
+        // Access control counts as on only if every replica with the newest namespace list reports it as on. Replicas
+        // of older versions omit the flag, and they cannot authorize route queries for the name server.
         accessOn = newest.isPresent()
                 && told.stream()
                         .filter(each -> NEWER.compare(each, newest.get()) == 0)

@@ -20,7 +20,10 @@ final class AdaptiveElectionTimeout {
     private final long timeoutNanos;
     private final long timeoutMaxNanos;
 
-    /** The three largest gaps of the current and of the previous 30 s window, in descending order. */
+    /**
+     * The three longest gaps between a peer's messages, in descending order, for the current and for the previous 30 s
+     * period.
+     */
     private long[] newer = new long[3];
 
     private long[] older = new long[3];
@@ -36,7 +39,7 @@ final class AdaptiveElectionTimeout {
 
     /** Records the gap between two messages from a replica that normally sends one per heartbeat interval. */
     void recordGap(long silenceNanos, long nowNanos) {
-        // A gap longer than the maximum timeout was not caused by packet loss.
+        // Ignore gaps of normal length, and gaps above the maximum timeout, which packet loss cannot explain.
         if (silenceNanos <= ordinaryNanos || silenceNanos > timeoutMaxNanos) {
             return;
         }
@@ -51,7 +54,7 @@ final class AdaptiveElectionTimeout {
         stretch = stretchNow();
     }
 
-    /** Returns the configured timeout multiplied by the current factor. */
+    /** Returns the configured timeout, lengthened according to the recent gaps between a peer's messages. */
     long stretched(long configuredNanos, long nowNanos) {
         rollWindow(nowNanos);
         return stretch == 1 ? configuredNanos : (long) (configuredNanos * stretch);

@@ -3,19 +3,24 @@ package io.argosy.raft.core;
 import io.argosy.raft.LogEntry;
 
 /**
- * Computes one hash per window of applied entries, {@code 1024 k + 1} to {@code 1024 (k + 1)}. Windows are independent,
- * so replicas that started at different indexes can still compare them. Payloads contribute their existing checksums.
+ * Hashes the applied log entries, so that replicas can detect that they applied different entries. There is one hash
+ * for each window, which is a block of 1,024 consecutive entries: {@code 1024 k + 1} to {@code 1024 (k + 1)}. The
+ * hashes are independent of each other, so replicas that started at different indexes can still compare them. A payload
+ * contributes its existing checksum.
  */
 public final class AppliedEntryHasher {
 
-    /** The number of entries per window. */
+    /** The number of consecutive log entries that one hash covers. */
     public static final int ENTRIES = 1024;
 
     private static final long MULTIPLIER = 0x9E3779B97F4A7C15L;
 
     private long nextIndex;
     private long hash;
-    /** Whether the hash covers the current window from its first entry. */
+    /**
+     * Whether hashing started at the first entry of the current block of 1,024 entries. Otherwise, the hash is partial
+     * and cannot be compared with other replicas.
+     */
     private boolean whole;
 
     /** Creates a hash whose first input is the entry after {@code appliedIndex}. */
@@ -27,7 +32,8 @@ public final class AppliedEntryHasher {
     /**
      * Adds the next applied entry to the hash.
      *
-     * @return whether the entry completes a full window; {@link #hash()} returns its hash until the next call
+     * @return whether the entry completes a fully hashed block of 1,024 entries; {@link #hash()} returns that block's
+     *     hash until the next call
      */
     public boolean add(LogEntry entry) {
         long index = entry.index();

@@ -14,7 +14,10 @@ final class CatchUpTracker {
     private long olderMark = Long.MAX_VALUE;
     private long newerMark = Long.MAX_VALUE;
 
-    /** Starts tracking for a new leader, which treats all existing entries as recent. */
+    /**
+     * Starts tracking when this replica becomes the leader. Initially, a peer counts as caught up only if it has all
+     * entries up to {@code lastIndex}.
+     */
     void begin(long lastIndex, long nowNanos) {
         markedNanos = nowNanos;
         olderMark = lastIndex;

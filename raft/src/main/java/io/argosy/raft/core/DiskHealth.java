@@ -4,8 +4,9 @@ package io.argosy.raft.core;
 final class DiskHealth {
 
     /**
-     * Settling time in maximum election timeouts; 12 s with default timing. That is long enough for an oversized log to
-     * trim its oldest entries, and to show that freed space does not fill up again immediately.
+     * How long the disk must stay full, or stay free, before that condition counts as lasting. The unit is the maximum
+     * election timeout, which gives 12 s with default timing. That is long enough to trim an oversized log, and to see
+     * whether the freed space fills up again immediately.
      */
     private static final int SETTLED_TIMEOUTS = 20;
 

@@ -17,7 +17,10 @@ final class DivergenceDetector {
     private final long[] leaderHashes = new long[REMEMBERED];
     private long newestEnd;
 
-    /** Returns the last index of the newest window applied locally, or 0 if there is none. */
+    /**
+     * Returns the last index of the newest block of 1,024 entries that this replica has applied and hashed, or 0 if
+     * there is none.
+     */
     long newestEnd() {
         return newestEnd;
     }
@@ -35,9 +38,9 @@ final class DivergenceDetector {
     }
 
     /**
-     * Records a hash that the leader reported, and compares it with the local hash.
+     * Records the leader's hash of a block of 1,024 applied entries, and compares it with the local hash of that block.
      *
-     * @param endIndex the last index of the window, or 0 if the leader reported no hash
+     * @param endIndex the last index of the block, or 0 if the leader reported no hash
      */
     void onLeaderHash(ReplicaId leader, long endIndex, long hash) {
         if (endIndex == 0) {

@@ -35,9 +35,9 @@ final class DurabilityTracker {
     }
 
     /**
-     * Caps the pending requests at a truncation, so that their completions do not count for the replacement entries.
-     * Otherwise, the completion for entries 5 to 7 of term 2 would mark entries 5 to 7 of term 3 as durable while they
-     * are still in memory (R39).
+     * Records a log truncation, so that writes still in progress do not mark the replacement entries as durable. For
+     * example, a finished write of entries 5 to 7 of term 2 must not count for entries 5 to 7 of term 3, which are
+     * still only in memory (R39).
      */
     void truncated(long fromIndex) {
         durableIndex = Math.min(durableIndex, fromIndex - 1);
@@ -47,10 +47,10 @@ final class DurabilityTracker {
     }
 
     /**
-     * Completes all write requests up to the sequence number.
+     * Records that all write requests up to the sequence number are durable.
      *
-     * @param currentTerm the current term. Requests of older terms never advance the durable index (R39); the request
-     *     that carried the new term confirms the same entries again
+     * @param currentTerm the current term. A request issued in an older term never advances the durable index (R39).
+     *     Its entries are confirmed by the later request that stores the new term
      */
     void persisted(long sequence, long currentTerm) {
         if (sequence > lastSequence) {

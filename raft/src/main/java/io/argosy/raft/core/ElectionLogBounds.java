@@ -4,12 +4,13 @@ import io.argosy.raft.core.RaftMessage.AppendRequest;
 import java.util.OptionalLong;
 
 /**
- * Determines the last log position for elections after this replica has lost entries (docs/internals/raft-rules.md,
- * section 9). The replica may have acknowledged every entry that it ever had. It therefore grants votes as if its log
- * still reached the old end, but campaigns only with the entries that it can still send.
+ * Keeps elections safe after this replica has lost log entries, for example to disk corruption
+ * (docs/internals/raft-rules.md, section 9). The replica may have acknowledged the lost entries. It therefore grants
+ * votes as if its log still had them, but campaigns only with the entries that it can still send.
  *
- * <p>This lasts until the log reaches the old end again. The log then has either the same last entry or an entry of a
- * later leader, which follows all entries committed in earlier terms, so no acknowledged entry is missing.
+ * <p>This special handling ends when the log has grown back to its former end. By then no acknowledged entry is
+ * missing: the log either has the same last entry again, or has an entry of a later leader, which follows all entries
+ * committed in earlier terms.
  */
 final class ElectionLogBounds {
 
@@ -19,17 +20,26 @@ final class ElectionLogBounds {
 
     /** The term at startup, which is an upper bound for the terms of the entries that were in the log then. */
     private final long restoredTerm;
-    /** The end of the log before lost entries were discarded. Part of the hard state. */
+    /**
+     * The term and index at which the log ended before corrupt or missing entries were discarded. This value is
+     * persisted with the term and vote.
+     */
     private LogEnd reached;
 
-    /** The time at which an append from this leader first encountered local entries whose terms are lost. */
+    /**
+     * The time at which an append from the current leader first found that this log has corrupt entries whose terms are
+     * unknown. The leader may overwrite those entries after a delay that starts at this time.
+     */
     private OptionalLong unknownMetNanos = OptionalLong.empty();
 
     /** The stream session and index of the last append that this replica rejected because of missing entries. */
     private long rejectedSession;
 
     private long rejectedIndex;
-    /** The index at which the durable log again has all entries that this leader counted as acknowledged. */
+    /**
+     * The index up to which the leader must resend entries after this replica has lost some. Once that index is
+     * durable, the log again has every entry that the leader counted as acknowledged.
+     */
     private OptionalLong resendTarget = OptionalLong.empty();
 
     ElectionLogBounds(RaftLogView log, DurabilityTracker durability, MissingDataTracker shortfall, HardState restored) {
@@ -44,7 +54,10 @@ final class ElectionLogBounds {
         return reached;
     }
 
-    /** Returns the log end used to grant votes: that of the longest log that this replica may have acknowledged. */
+    /**
+     * Returns the last term and index with which a candidate's log is compared before granting a vote. Lost entries are
+     * included, because this replica may have acknowledged them.
+     */
     LogEnd end() {
         long atLeast = log.lastTerm();
         LogEnd end =
@@ -52,7 +65,10 @@ final class ElectionLogBounds {
         return end.max(reached);
     }
 
-    /** Returns the log end used to campaign: that of the entries that this replica can still send to others. */
+    /**
+     * Returns the last term and index that this replica claims in its own vote requests. The claim ends before the
+     * first lost uncommitted entry, because this replica could not send that entry to others.
+     */
     LogEnd offeredEnd(long commitIndex) {
         long lost = shortfall.firstLostAfter(commitIndex);
         long index = lost == 0 ? log.lastIndex() : lost - 1;
@@ -65,10 +81,12 @@ final class ElectionLogBounds {
     }
 
     /**
-     * Returns whether the first entry after the given end is lost locally, and nothing proves that it was ever durable.
-     * The later entries are useless without it. If all voters report this, the entry can be discarded: a committed
-     * entry would have been synced by a majority, and all those copies would have to be corrupt. Returns false while a
-     * snapshot is being installed, because repairs are not reported then.
+     * Returns whether the first entry that a candidate with the given log end lacks is corrupt in this log, and may be
+     * a torn write that was never durable. The entries after it are useless without it.
+     *
+     * <p>If all voters report this, the entry can be discarded. A committed entry would have been fsynced on a
+     * majority, and all of those copies would have to be corrupt. Returns false while a snapshot is being installed,
+     * because repairs are not reported then.
      */
     boolean hasDoubtfulAfter(LogEnd end, long commitIndex) {
         long index = log.lastIndexWithTermAtMost(log.lastIndex(), end.term());
@@ -80,7 +98,10 @@ final class ElectionLogBounds {
                 && shortfall.isDoubtful(common + 1);
     }
 
-    /** Returns whether the entry's term is lost. The index may also be the one just before the first index. */
+    /**
+     * Returns whether corruption has made the term of the entry at this index unknown. The index may also be the one
+     * just before the log's first index.
+     */
     boolean isUnknown(long index) {
         return shortfall.isUnknown(index) || log.isUnknownFront(index);
     }
@@ -95,31 +116,39 @@ final class ElectionLogBounds {
     }
 
     /**
-     * Returns whether acknowledged entries after the index may still matter once a snapshot of that index is installed.
-     * That is the case if the entry's term is lost, because the entry may then be the snapshot's last entry.
+     * Returns whether replacing the log with a snapshot at this index could discard valid entries that this replica has
+     * acknowledged. That is possible if the local entry at the index is corrupt and its term is unknown. It may then be
+     * the snapshot's last entry, in which case the entries after it are valid.
      */
     boolean mayHaveAckedAfter(long index, long snapshotTerm) {
         return index < log.lastIndex() && shortfall.isUnknown(index) && log.termAt(index) <= snapshotTerm;
     }
 
     /**
-     * Describes how an append request relates to local entries whose terms are lost.
+     * Describes how an append request relates to corrupt local entries whose terms are unknown.
      *
      * @param first the index of the first such entry that is not committed, or 0 if there is none
-     * @param hidesPrevious whether the request's previous entry is lost or follows a lost entry
-     * @param isReplaced whether the leader's entries replace the lost entries
+     * @param hidesPrevious whether the request's {@code prevIndex} cannot be matched, because that entry is lost or
+     *     follows a lost entry
+     * @param isReplaced whether the leader's entries overwrite the lost entries
      */
     record LostTermGap(long first, boolean hidesPrevious, boolean isReplaced) {
 
         private static final LostTermGap NONE = new LostTermGap(0, false, false);
 
-        /** Lowers the rejection hint to before the gap if the gap hides the request's previous entry. */
+        /**
+         * Returns the index at which the leader should retry a rejected append. If corrupt entries prevent matching the
+         * request's {@code prevIndex}, the hint is lowered to before those entries.
+         */
         long before(long hint) {
             return hidesPrevious ? Math.min(hint, first - 1) : hint;
         }
     }
 
-    /** Returns the gap that affects the request, or {@link LostTermGap#NONE} if no entry has lost its term. */
+    /**
+     * Determines how corrupt local entries with unknown terms affect an append request. Returns
+     * {@link LostTermGap#NONE} if there are no such entries.
+     */
     LostTermGap gap(AppendRequest m, long commitIndex, long nowNanos, long spanNanos) {
         boolean replaced = replacesUnknown(commitIndex, m.commitIndex(), nowNanos, spanNanos);
         long first = shortfall.firstUnknownAfter(commitIndex);
@@ -131,9 +160,9 @@ final class ElectionLogBounds {
     }
 
     /**
-     * Returns whether the leader's entries replace the local entries whose terms are lost. This happens only after a
-     * delay, because other replicas may commit those entries meanwhile, and the file is then repaired without a
-     * truncation.
+     * Returns whether the leader may now overwrite corrupt local entries whose terms are unknown. This is allowed only
+     * after a delay. Meanwhile, the other replicas may commit those entries, and the local copies can then be repaired
+     * without truncating the log.
      */
     private boolean replacesUnknown(long commitIndex, long leaderCommitIndex, long nowNanos, long spanNanos) {
         long unknown = shortfall.firstUnknownAfter(commitIndex);
@@ -166,10 +195,11 @@ final class ElectionLogBounds {
     }
 
     /**
-     * Determines the index up to which the leader must resend the log. A new stream starts after the last entry that
-     * the leader counts as acknowledged. If this replica has that entry, it has all earlier entries. If it rejected the
-     * append, the leader resets its match index (R36), and the next append below that index carries the leader's commit
-     * index.
+     * Determines the index up to which the leader must resend entries, after this replica has lost an unknown number of
+     * them. The first append on a new stream starts after the last entry that the leader counts as acknowledged. If
+     * this replica has that entry, it also has all earlier ones. Otherwise it rejects the append, and the leader resets
+     * its match index (R36). The next append that starts below the rejected index then supplies the leader's commit
+     * index as the target.
      */
     void noteResendTarget(AppendRequest m, long term) {
         if (reached.isUnknown() && reached.term() == term && resendTarget.isEmpty()) {
@@ -180,8 +210,8 @@ final class ElectionLogBounds {
     }
 
     /**
-     * Clears the remembered log end once all entries acknowledged up to it are restored or can no longer be committed.
-     * Must be called when the durable index advances.
+     * Ends the special voting rule for lost entries, by forgetting where the log ended before the loss. This happens
+     * once each lost entry is restored or can no longer be committed. Must be called when the durable index advances.
      */
     void clearIfRestored(long term, long commitIndex) {
         if (reached.equals(LogEnd.NONE)) {
@@ -200,9 +230,9 @@ final class ElectionLogBounds {
     }
 
     /**
-     * Returns whether the leader to which the lost entries were acknowledged has resent them. The leader then no longer
-     * counts the lost copies, and this log has all entries that were committed at that time, followed by an entry of
-     * the leader's term.
+     * Returns whether the leader has resent the entries that this replica acknowledged to it and then lost. The leader
+     * then no longer counts the lost copies toward a quorum. This log again has all entries that were committed at that
+     * time, followed by an entry of the leader's term.
      */
     private boolean isResent(long term) {
         return reached.isUnknown()

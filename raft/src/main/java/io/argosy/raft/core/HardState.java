@@ -12,7 +12,8 @@ import java.util.Optional;
  */
 public record HardState(long term, Optional<ReplicaId> votedFor, LogEnd reached) {
     /**
-     * Returns a copy that marks the end of the log in this term as unknown, because unsynced entries may be lost (D3).
+     * Returns a copy that records that this replica may have lost any number of acknowledged entries of the current
+     * term. This can happen with asynchronous flush, which acknowledges before fsync (D3).
      */
     public HardState withUnknownEnd() {
         return new HardState(term, votedFor, new LogEnd(term, Long.MAX_VALUE));

@@ -7,7 +7,8 @@ public record LogEnd(long term, long index) {
     public static final LogEnd NONE = new LogEnd(0, 0);
 
     /**
-     * Returns whether only the term is known. Only a log with an entry of a later term then counts as more up to date.
+     * Returns whether the last index is unknown, because unsynced entries of this term may have been lost. In an
+     * election, only a log with an entry of a later term then counts as more up to date.
      */
     public boolean isUnknown() {
         return index == Long.MAX_VALUE;

@@ -151,7 +151,8 @@ final class LogReplicator {
         peer.streamOpen = true;
         peer.matchConfirmed = false;
         peer.readFailed = false;
-        // In-flight requests may be lost, but acknowledged entries are durable on the peer (R27).
+        // Resume after the last acknowledged entry. Requests in flight on the old stream may be lost, but acknowledged
+        // entries are durable on the peer (R27).
         long next = peer.matchIndex > 0 ? peer.matchIndex + 1 : Math.min(peer.nextIndex, log.lastIndex() + 1);
         peer.probe(next, nowNanos);
         sendDue = true;
@@ -267,8 +268,8 @@ final class LogReplicator {
                     sendDue = true;
                 } else if (peer.state == ReplicationState.SNAPSHOT
                         && nowNanos - peer.progressNanos >= config.electionMaxNanos()) {
-                    // The peer may have more than it has acknowledged. Probe the last trimmed index, whose term is
-                    // known.
+                    // The peer may have more entries than it has acknowledged, and then needs no snapshot. Test that
+                    // with an empty append after the last trimmed index, whose term is still known.
                     peer.nextIndex = log.firstIndex();
                     peer.emptyAppendDue = true;
                     peer.offerDue = true;
@@ -304,7 +305,8 @@ final class LogReplicator {
                 peer.probeSent = peer.state == ReplicationState.PROBE;
                 peer.progressNanos = nowNanos;
             } else {
-                // The in-flight requests were lost, and the log has since been trimmed beyond them.
+                // The peer needs a snapshot: the appends in flight were lost, and their entries have since been
+                // trimmed.
                 enterSnapshot(peer);
                 sendAppends(peer, term, commitIndex, nowNanos);
                 return;
@@ -432,8 +434,8 @@ final class LogReplicator {
     }
 
     /**
-     * Returns the highest index that is durable on a majority. The leader counts only with its durable index, and not
-     * at all once it has removed itself (R52).
+     * Returns the highest index that is durable on a majority of the voters. The leader's own log counts only up to its
+     * durable index. It does not count at all once the leader has removed itself from the membership (R52).
      */
     long majorityMatch(long selfDurableIndex) {
         long[] slots = quorum.slots();
@@ -490,7 +492,10 @@ final class LogReplicator {
         return false;
     }
 
-    /** Returns whether the peer is backfilling. A peer that gets a snapshot will lack the entries before it. */
+    /**
+     * Returns whether the peer still has to fetch older log entries that the state machine needs. This includes a peer
+     * that is getting a snapshot, because its log will lack the entries before the snapshot.
+     */
     boolean isBackfilling(PeerProgress peer) {
         return peer.state == ReplicationState.SNAPSHOT || missing.isNeededBelow(peer.completeFrom);
     }

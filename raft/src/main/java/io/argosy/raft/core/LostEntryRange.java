@@ -5,8 +5,8 @@ package io.argosy.raft.core;
  *
  * @param termsKnown whether the terms of these entries are known, so that a peer's copy can be verified as the same
  *     entry
- * @param doubtful whether nothing proves that the entries were ever durable locally, as after a torn write. Otherwise
- *     this replica may have acknowledged them
+ * @param doubtful whether the entries may be a torn write that never became durable. If false, they were durable once,
+ *     so this replica may have acknowledged them
  */
 public record LostEntryRange(long from, long to, boolean termsKnown, boolean doubtful) {
     public LostEntryRange {

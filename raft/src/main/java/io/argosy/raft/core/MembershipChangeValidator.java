@@ -146,7 +146,8 @@ final class MembershipChangeValidator {
             if (peer.hasReportedRange()) {
                 return denyLastCopy(peer.id, id);
             }
-            // An unresponsive replica may have lost its disk. If it blocked every change, it could never be replaced.
+            // Wait only for a responsive replica to report which entries it has. An unresponsive replica may have lost
+            // its disk, and could never be replaced if it blocked every membership change.
             if (replicator.isLive(peer, nowNanos)) {
                 return deny(
                         Reason.NOT_HEARD_YET,

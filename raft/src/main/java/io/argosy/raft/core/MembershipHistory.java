@@ -46,8 +46,9 @@ final class MembershipHistory {
     }
 
     /**
-     * Replaces the memberships up to the index with those on disk, because a repaired entry may contain a different
-     * membership than was assumed. Returns whether the membership in effect has changed.
+     * Reloads the memberships up to the index from those on disk after a log repair. This is needed because a repaired
+     * entry may contain a membership that was unknown while the entry was corrupt. Returns whether the membership in
+     * effect has changed.
      */
     boolean learn(List<IndexedMembership> onDisk, long upTo) {
         Optional<IndexedMembership> before = current();

@@ -10,11 +10,11 @@ import java.util.OptionalLong;
  */
 final class MissingDataTracker {
 
-    /** The lost ranges, in ascending order. */
+    /** The ranges of log entries that are corrupt or missing on the local disk, in ascending order. */
     private List<LostEntryRange> damaged = List.of();
     /** The index from which the log has no trimmed or corrupt entries. */
     private long completeFrom;
-    /** The lowest index that the state still refers to. */
+    /** The lowest log index whose entry the state machine still needs to read. */
     private long neededFrom = Long.MAX_VALUE;
 
     /** The time since which this replica has been campaigning without finding a leader. */
@@ -44,7 +44,10 @@ final class MissingDataTracker {
         return damaged;
     }
 
-    /** Removes the lost ranges at and after a truncation. Returns whether this removed the last of them. */
+    /**
+     * Forgets the corrupt ranges at and after the index, because the log was truncated there. Returns true if the log
+     * had corrupt entries before and has none now.
+     */
     boolean truncateFrom(long index) {
         if (damaged.isEmpty()) {
             return false;
@@ -74,7 +77,10 @@ final class MissingDataTracker {
         return 0;
     }
 
-    /** Like {@link #firstLostAfter}, but considers only entries whose terms are also lost. */
+    /**
+     * Returns the index of the first corrupt or missing entry after the given index whose term is also unknown, or 0 if
+     * there is none.
+     */
     long firstUnknownAfter(long index) {
         for (LostEntryRange range : damaged) {
             if (range.to() > index && !range.termsKnown()) {
@@ -88,7 +94,7 @@ final class MissingDataTracker {
         return firstLostAfter(index - 1) == index;
     }
 
-    /** Returns whether both the entry and its term are lost. */
+    /** Returns whether the entry is corrupt or missing, and its term is also unknown. */
     boolean isUnknown(long index) {
         for (LostEntryRange range : damaged) {
             if (range.from() <= index && index <= range.to()) {
@@ -109,7 +115,7 @@ final class MissingDataTracker {
         return next;
     }
 
-    /** Returns whether the entry is lost and nothing proves that it was ever durable locally. */
+    /** Returns whether the entry is corrupt and may be a torn write that never became durable on this disk. */
     boolean isDoubtful(long index) {
         for (LostEntryRange range : damaged) {
             if (range.from() <= index && index <= range.to()) {
@@ -138,7 +144,8 @@ final class MissingDataTracker {
     }
 
     /**
-     * Returns the start of the complete log as reported to peers. A replica that needs a snapshot reports no entries.
+     * Returns the index from which the log has no trimmed or corrupt entries, as reported to peers. A replica that
+     * needs a snapshot returns a value beyond any index, which means that it has no usable entries.
      */
     long completeFrom() {
         return needsSnapshot() ? Long.MAX_VALUE - 1 : completeFrom;
@@ -154,8 +161,8 @@ final class MissingDataTracker {
     }
 
     /**
-     * Returns whether this backfilling replica should ask replicas with a complete log to campaign instead. It does so
-     * only for a limited time, and then campaigns normally (R10).
+     * Returns whether this replica should ask others to campaign instead, because it is still fetching older log
+     * entries. It defers to replicas with a complete log only for a limited time, and then campaigns normally (R10).
      */
     boolean letsOthersLead(long nowNanos, long spanNanos) {
         if (leaderless.isEmpty()) {

@@ -8,7 +8,7 @@ final class PauseAwareClock {
 
     /** A gap between two inputs that exceeds this threshold counts as a pause of this process. */
     private final long pauseNanos;
-    /** The time by which a pause advances the clock. */
+    /** The amount by which this clock advances for a process pause, regardless of how long the pause lasted. */
     private final long tickNanos;
 
     private long lastSeenNanos;

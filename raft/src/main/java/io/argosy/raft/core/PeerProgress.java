@@ -37,8 +37,8 @@ final class PeerProgress {
 
     long nextIndex = 1;
     /**
-     * Whether the peer has accepted an append in this session. Until then, a rejection at the match index means that
-     * the peer has lost those entries (R36).
+     * Whether the peer has accepted an append on the current stream. Until it has, a rejection at the match index means
+     * that the peer has lost entries that it had acknowledged (R36).
      */
     boolean matchConfirmed;
     /** Whether a probe is in flight, in state PROBE. */
@@ -66,7 +66,8 @@ final class PeerProgress {
     boolean diskSlow;
     long appliedIndex;
     /**
-     * The index from which the peer's log is complete (D2). Until the peer reports it, the peer counts as backfilling.
+     * The index from which the peer's log has no trimmed or corrupt entries (D2). Until the peer reports it, the leader
+     * assumes that the peer is still fetching older entries.
      */
     long completeFrom = Long.MAX_VALUE;
 

@@ -20,7 +20,7 @@ final class Quorum {
         return scratch;
     }
 
-    /** Returns the highest value that a majority of the slots has reached. */
+    /** Returns the highest value that a majority of the voters has reached, based on the values in {@link #slots()}. */
     long reached() {
         Arrays.sort(scratch);
         return scratch[scratch.length - majority()];

@@ -70,7 +70,10 @@ public final class RaftCore {
     // This replica's status in the group, derived from the membership in effect.
     private final MembershipHistory configs;
     private VoteTally ballot = new VoteTally(Set.of());
-    /** Whether this store may participate under its replica ID. If false, the core is inactive. */
+    /**
+     * Whether this replica may take part in Raft. It is false if the data directory belongs to no group, or if the
+     * membership lists this replica ID with another data directory. All inputs are then ignored.
+     */
     private boolean participates;
 
     private boolean voter;
@@ -98,8 +101,8 @@ public final class RaftCore {
     /** The term of the leader whose message arrived at {@code leaderHeardNanos}. */
     private long leaderHeardTerm;
     /**
-     * Whether the last leader is known to be gone and has no known successor. For a while, candidates then flag this in
-     * their vote requests and retry quickly.
+     * Whether the last leader is known to have died or resigned, and no new leader is known yet. For a limited time,
+     * this replica then says so in its vote requests and retries them quickly.
      */
     private boolean leaderLost;
 
@@ -121,7 +124,7 @@ public final class RaftCore {
 
     private Optional<ReplicaId> fetchSnapshot = Optional.empty();
 
-    // The values last passed to the driver, and the pending output.
+    // The values last reported to the event loop, and the output that takeEffects() has not returned yet.
     private long handedApplyIndex;
     private RoleChange announced;
     private boolean configChanged;
@@ -217,8 +220,9 @@ public final class RaftCore {
         if (!participates) {
             return;
         }
-        // The sender may have joined in an entry that this log does not have yet, so messages from non-members are
-        // processed too (Raft dissertation, 4.1). R12 keeps removed replicas harmless.
+        // Messages from non-members are processed too, because the sender may have been added by an entry that this log
+        // does not have yet (Raft dissertation, 4.1). A removed replica cannot disrupt the group, because vote requests
+        // are rejected while a leader is alive (R12).
         int peer = replicator.find(from);
         if (message instanceof AppendRequest m) {
             onAppend(from, m);
@@ -272,7 +276,8 @@ public final class RaftCore {
             return new ProposalDecision.NotLeader(leader);
         }
         if (transfer.isPresent() || !voter) {
-            // The transfer target needs the whole log, so appends stop. The next leader accepts proposals soon.
+            // No entries are appended during a leadership transfer, so that the target can catch up. The new leader
+            // will accept proposals shortly.
             return new ProposalDecision.NotLeader(Optional.empty());
         }
         long uncommittedBytes = log.bytesAfter(commitIndex);
@@ -320,9 +325,10 @@ public final class RaftCore {
     }
 
     /**
-     * Reports the hash of a fully applied window of the log ({@link AppliedEntryHasher}).
+     * Reports the hash of a block of 1,024 entries that this replica has applied ({@link AppliedEntryHasher}), so that
+     * it can be compared with the leader's hash.
      *
-     * @throws InvariantViolation if a leader reported a different hash for that window
+     * @throws InvariantViolation if a leader reported a different hash for the same entries
      */
     public void windowApplied(long endIndex, long hash) {
         divergence.applied(endIndex, hash);
@@ -348,7 +354,7 @@ public final class RaftCore {
 
     /**
      * Reports that the peer's process has died: its connections were reset and a new connection is refused. If the peer
-     * was the leader, this starts a fast election.
+     * was the leader, an election starts without waiting for the election timeout.
      */
     public void peerLost(ReplicaId peer, long nowNanos) {
         readClock(nowNanos);
@@ -386,9 +392,9 @@ public final class RaftCore {
     }
 
     /**
-     * Reports whether the disk is full (R35). Leadership then moves to another replica if possible, because this one
-     * rejects all proposals. A drained replica also reports a full disk, and so does a replica with a wrong clock,
-     * because older peers know no other reason (R62).
+     * Reports whether the disk is full (R35). A replica with a full disk rejects all proposals, so leadership moves to
+     * another replica if possible. The same flag is set for a replica that an operator has drained of leadership or
+     * that has a wrong clock, because older peers understand no other reason to avoid a leader (R62).
      */
     public void diskFull(boolean full) {
         disk.full(full, nowNanos);
@@ -403,11 +409,12 @@ public final class RaftCore {
     }
 
     /**
-     * Reports the entries that are currently lost on this disk. This has the effect of {@link #electable}, and lost
-     * entries that are not known to be committed are no longer acknowledged. If all lost entries may be uncommitted,
-     * the replica campaigns with the log before them.
+     * Reports the log entries that are currently corrupt or missing on this disk. While there are any, a leader steps
+     * down as with {@link #electable}, and such entries are acknowledged only if they are known to be committed. If
+     * none of them is known to be committed, the replica may still campaign, using only the part of the log before
+     * them.
      *
-     * @param ranges the lost ranges, in ascending order
+     * @param ranges the corrupt or missing ranges, in ascending order
      */
     public void damaged(List<LostEntryRange> ranges) {
         if (missing.installing()) {
@@ -422,11 +429,11 @@ public final class RaftCore {
     }
 
     /**
-     * Reports how much of the log that the state refers to is stored locally (D2). A replica that is still backfilling
-     * campaigns only if no replica with a complete log can.
+     * Reports whether the local log has all entries that the state machine needs (D2). A replica that is still fetching
+     * older entries campaigns only if no replica with a complete log can.
      *
      * @param completeFrom the index from which the local log has no trimmed or corrupt entries
-     * @param neededFrom the lowest index that the state refers to; a leader also applies it to its peers
+     * @param neededFrom the lowest index that the state machine needs; a leader also compares its peers' logs with it
      */
     public void setLogRange(long completeFrom, long neededFrom) {
         missing.setLogRange(completeFrom, neededFrom);
@@ -448,11 +455,17 @@ public final class RaftCore {
     public enum SnapshotAction {
         /** Discard the snapshot: it is not useful, or this replica is a leader or candidate (R26). */
         NO,
-        /** Retry once the end of the log that the snapshot discards is durably recorded in the hard state. */
+        /**
+         * Retry later. The snapshot would discard entries that may have been acknowledged, so the current end of the
+         * log must first be persisted with the term and vote.
+         */
         NOT_YET,
         /** Replace the state, and restart the log after the snapshot. */
         STATE_AND_LOG,
-        /** Replace only the state. The log has the snapshot's last entry, and later entries were acknowledged. */
+        /**
+         * Replace only the state machine's state. The log is kept, because it contains the snapshot's last entry and
+         * later entries that this replica has acknowledged.
+         */
         STATE_ONLY
     }
 
@@ -475,7 +488,7 @@ public final class RaftCore {
             return SnapshotAction.NO;
         }
         if (!termIsDurable()) {
-            return SnapshotAction.NO; // A crash would leave a log with a term above that of the hard state (R5).
+            return SnapshotAction.NO; // The current term must be durable before the snapshot is (R5).
         }
         if (hasEntry && index > durability.durableIndex()) {
             return SnapshotAction.NO; // The state must not be ahead of the durable log (R41).
@@ -532,13 +545,13 @@ public final class RaftCore {
     }
 
     /**
-     * Reports that lost entries may have been repaired. This corrects the terms that were assumed for committed
-     * entries, and adds any memberships among them. Must be called before {@link #damaged}, which may make this replica
-     * electable.
+     * Reports that corrupt entries may have been repaired from a peer. While committed entries were unreadable, their
+     * terms were guessed and any memberships in them were unknown; this call corrects both. Must be called before
+     * {@link #damaged}, which may make this replica electable.
      */
     public void repaired(List<TermStart> terms, List<IndexedMembership> memberships) {
         if (missing.installing()) {
-            return; // The log on disk may already have been replaced.
+            return; // A snapshot may already have replaced the log on disk.
         }
         long upTo = Math.min(commitIndex, durability.durableIndex());
         log.replaceTerms(terms, upTo);
@@ -976,14 +989,18 @@ public final class RaftCore {
     }
 
     /**
-     * Returns whether the local entry conflicts with the leader's. The entry just before the first index is committed,
-     * so it always matches, even if its term is lost (R21).
+     * Returns whether the local entry at {@code prev} has a different term than the leader's entry. The entry just
+     * before the log's first index is committed, so it always matches, even if corruption has made its term unknown
+     * (R21).
      */
     private boolean conflicts(long prev, long prevTerm) {
         return prev > commitIndex && log.termAt(prev) != prevTerm && !log.isUnknownFront(prev);
     }
 
-    /** Starts a new vote count, ignoring memberships in the part of the log that this replica would discard. */
+    /**
+     * Starts counting votes for a new campaign. A membership that follows a corrupt uncommitted entry is ignored,
+     * because this replica would discard that part of the log if it won.
+     */
     private void openBallot() {
         Optional<IndexedMembership> inForce =
                 configs.at(held.offeredEnd(commitIndex).index()).or(configs::current);
@@ -994,7 +1011,10 @@ public final class RaftCore {
         return new VoteTally(membership.voters().stream().map(RaftMember::id).collect(Collectors.toSet()));
     }
 
-    /** Votes for itself by the same rule as for others: not if it has lost entries that it may have acknowledged. */
+    /**
+     * Casts this replica's vote for itself, unless it has lost entries that it may have acknowledged. It would refuse
+     * any other candidate that lacks those entries too.
+     */
     private void vote() {
         if (held.hasLostNothing(commitIndex)) {
             ballot.grant(config.self());
@@ -1004,8 +1024,9 @@ public final class RaftCore {
     }
 
     /**
-     * Asks the voters that responded with LOST_MORE to abandon their lost entries. Called once every voter has
-     * responded that it has no entry that this log lacks.
+     * Asks voters to give up corrupt entries that this candidate lacks, and to grant their votes. These are the voters
+     * that responded with LOST_MORE. Called once every voter has responded, and none has a usable entry that this log
+     * lacks.
      */
     private void askToGiveUp() {
         LogEnd end = held.offeredEnd(commitIndex);
@@ -1018,7 +1039,10 @@ public final class RaftCore {
         ballot.grant(config.self());
     }
 
-    /** Truncates the log at its first lost uncommitted entry. Called just before this replica becomes the leader. */
+    /**
+     * Truncates the log at its first uncommitted entry that is corrupt or missing. Called just before this replica
+     * becomes the leader.
+     */
     private void giveUpLostEntries() {
         long lost = missing.firstLostAfter(commitIndex);
         if (lost == 0) {
@@ -1042,11 +1066,14 @@ public final class RaftCore {
     }
 
     /**
-     * Returns whether this replica was a voter before an uncommitted membership change. Learners and removed replicas
-     * never campaign (R53), but a replica may be needed until its removal is committed. For example, in the group {1,
-     * 2}, if only 1 has the entry that removes 1, it cannot vote for 2, whose log is shorter. Replica 1 then wins
-     * without its own vote, commits its removal and leaves (Raft dissertation, 4.2.2). This also works after a restart
-     * that lost the commit index, because the previous membership was committed before the change was appended (R50).
+     * Returns whether this replica was a voter before a membership change that is not committed yet. Learners and
+     * removed replicas never campaign (R53), but a replica may have to until its removal is committed. For example,
+     * suppose that in the group {1, 2} only replica 1 has the entry that removes 1. Replica 1 cannot vote for 2, whose
+     * log is shorter. It must therefore win the election without its own vote, commit its removal and leave (Raft
+     * dissertation, 4.2.2).
+     *
+     * <p>This also works after a restart that lost the commit index, because the previous membership was committed
+     * before the change was appended (R50).
      */
     private boolean isVoterUntilCommitted() {
         Optional<IndexedMembership> before = configs.at(configs.currentIndex() - 1);
@@ -1085,7 +1112,10 @@ public final class RaftCore {
         }
     }
 
-    /** Returns whether this replica is as up to date as the backfilling candidate, and also has a complete log. */
+    /**
+     * Returns whether this replica would be a better leader than a candidate that is still fetching older log entries.
+     * That is the case if both logs end at the same entry and this log is complete.
+     */
     private boolean leadsBetterThan(VoteRequest m) {
         return mayCampaign()
                 && held.hasLostNothing(commitIndex)
@@ -1098,7 +1128,8 @@ public final class RaftCore {
         if (m.term() > term) {
             becomeFollower(m.term(), Optional.empty()); // Adopted even if the vote is refused below (R8).
         }
-        boolean free = votedFor.isEmpty() || votedFor.get().equals(from); // A retry is granted again (R6).
+        // The same candidate gets the vote again if it retries (R6).
+        boolean free = votedFor.isEmpty() || votedFor.get().equals(from);
         if (!free) {
             reject(from, m, VoteRejection.ALREADY_VOTED);
         } else if (candidateLogIsBehind(m) && !(m.givesUp() && held.hasDoubtfulAfter(m.end(), commitIndex))) {
@@ -1150,8 +1181,8 @@ public final class RaftCore {
     }
 
     private void onVoteResponse(ReplicaId from, VoteResponse m) {
-        // Ignore responses to an earlier round. The term identifies the round of a granted pre-vote and of any vote
-        // response.
+        // Detect responses to an earlier election round by their term. A granted pre-vote carries the term in which
+        // this replica would campaign, and a real vote response carries at least the current term.
         boolean late = m.preVote() ? m.granted() && m.term() != term + 1 : m.term() < term;
         if (m.preVote() == (role == RaftRole.PRE_CANDIDATE) && !late) {
             ballot.answered(from);
@@ -1176,7 +1207,10 @@ public final class RaftCore {
         }
     }
 
-    /** Counts a LOST_MORE rejection. It carries the voter's own term, which here is at most the candidate's term. */
+    /**
+     * Counts a LOST_MORE vote rejection, which means that the voter's log was longer but its additional entries are
+     * corrupt. The response carries the voter's own term, which is at most this candidate's term.
+     */
     private void onLostMore(ReplicaId from, VoteResponse m) {
         if (m.preVote() && role == RaftRole.PRE_CANDIDATE) {
             ballot.lostMore(from);
@@ -1210,7 +1244,7 @@ public final class RaftCore {
         betterLeaderDueNanos = nowNanos + 2 * config.electionMaxNanos();
     }
 
-    // ------------------------------------------------------------------------------------ the forget-leader fast path
+    // ------------------------------------------------------------------- fast election after a known leader failure
 
     /**
      * Starts an election without waiting for the timeout, because the leader is known to be gone. The remaining voters
@@ -1246,7 +1280,10 @@ public final class RaftCore {
         return leaderLost && fastRetryEndNanos - nowNanos > 0;
     }
 
-    /** Campaigns immediately during a fast election, because this log is more up to date than the candidate's. */
+    /**
+     * Campaigns immediately instead of a candidate whose log is less up to date than this replica's. This applies only
+     * just after the leader is known to have died or resigned.
+     */
     private void campaignInsteadOf(VoteRequest m) {
         if (m.leaderLost() && retriesFast() && role == RaftRole.FOLLOWER) {
             campaign();
@@ -1254,9 +1291,10 @@ public final class RaftCore {
     }
 
     /**
-     * Delays this replica's campaign after it granted a pre-vote. This applies only during a fast election, because
-     * otherwise a candidate that cannot win could block one that can (R10). If two candidates ask each other
-     * simultaneously, the later one in the order withdraws, to avoid a split vote.
+     * Delays this replica's own campaign after it granted a pre-vote, to avoid a split vote. If two candidates ask each
+     * other simultaneously, the one that ranks later by priority and ID withdraws. This applies only just after the
+     * leader is known to have died or resigned. At other times, a candidate that cannot win could block one that can
+     * (R10).
      */
     private void waitForFastCandidate(ReplicaId candidate, VoteRequest m) {
         if (!retriesFast()) {
@@ -1346,7 +1384,8 @@ public final class RaftCore {
 
     /** Acknowledges the matching part of the log to the leader, once that part is durable. */
     private void acknowledge(ReplicaId from, AppendRequest m, long verified) {
-        // The leader has all committed entries. Reporting them saves it from probing entry by entry after a snapshot.
+        // Also acknowledge all committed entries, which always match the leader's log. This saves the leader from
+        // probing entry by entry after a snapshot.
         long same = Math.max(verified, Math.min(commitIndex, durability.durableIndex()));
         long claimed = missing.ackableIndex(same, commitIndex);
         AppendResponse response =
@@ -1359,10 +1398,10 @@ public final class RaftCore {
     }
 
     /**
-     * Records that this replica no longer has an entry that it acknowledged, because its directory was restored from an
-     * older backup (R36). Until its log reaches that entry again, it votes as if it had the entry. In this term it
-     * votes only for the leader, for which it may already have voted. The rejection makes the leader reset its match
-     * index.
+     * Records that this replica has lost an entry that it acknowledged, because its directory was restored from an
+     * older backup (R36). Until its log reaches that entry again, it votes as if it had the entry. In the current term
+     * it votes only for the current leader, because the backup may lack a vote for that leader. Rejecting the append
+     * then makes the leader reset its match index for this replica.
      */
     private void rememberLoss(ReplicaId from, LogEnd acknowledged) {
         held.rememberLoss(acknowledged);
@@ -1370,9 +1409,10 @@ public final class RaftCore {
     }
 
     /**
-     * Appends the entries that this log lacks. A follower truncates its log only here: at a term conflict (R16), or at
-     * entries whose terms are lost. Such entries may have been acknowledged, so the old log end is persisted with the
-     * truncation, and this replica votes as if it had them until they are replaced.
+     * Appends the request's entries that this log lacks. This is the only method in which a follower truncates its log:
+     * at a term conflict (R16), or at corrupt entries whose terms are unknown. This replica may have acknowledged those
+     * corrupt entries. It therefore persists the old end of the log with the truncation, and votes as if it had the
+     * entries until they are replaced.
      */
     private void appendMissing(ReplicaId from, AppendRequest m, boolean replacesUnknown) {
         long prev = m.prevIndex();
@@ -1394,7 +1434,8 @@ public final class RaftCore {
                     continue;
                 }
                 held.rememberEnd();
-                // Keep the initial membership. The leader's entry 1, which is appended next, contains it too.
+                // Keep the initial membership even if entry 1 is truncated. The leader's entry 1 is appended next and
+                // contains the same membership.
                 truncateFrom(index, Math.max(2, index));
                 log.knowFront(
                         index - 1, i == 0 ? m.prevTerm() : entries.get(i - 1).term());
@@ -1477,11 +1518,12 @@ public final class RaftCore {
     }
 
     /**
-     * Advances the commit index to the leader's, but only over entries that its appends have verified. Later entries
-     * may come from another leader, even if this replica once had the correct ones (R18).
+     * Advances the commit index toward the leader's, but only over entries that the leader's appends have shown to
+     * match its log. Later local entries may come from another leader, so they must not be committed (R18).
      */
     private void commitVerified(long leaderCommitIndex) {
-        // The snapshot being installed was chosen based on the commit index at its arrival, which must not change.
+        // The commit index must not change during a snapshot installation, because the decision to install the snapshot
+        // was based on it.
         if (!missing.installing()) {
             commitTo(Math.min(leaderCommitIndex, verifiedIndex));
         }
@@ -1547,8 +1589,9 @@ public final class RaftCore {
     }
 
     /**
-     * Transfers leadership if a better leader is eligible: a replica with a higher priority, a complete log while this
-     * one is backfilling, or free space while this disk is full. Checks periodically, and backs off after an attempt.
+     * Transfers leadership to a better replica, if there is one. A replica is better if it has a higher priority, has a
+     * complete log while this leader is still fetching older entries, or has free space while this leader's disk is
+     * full. The check runs periodically and backs off after an attempt.
      */
     private void transferIfBetter() {
         if (nowNanos - betterLeaderDueNanos < 0 || transfer.isPresent() || configs.currentIndex() > commitIndex) {
@@ -1694,8 +1737,8 @@ public final class RaftCore {
     }
 
     /**
-     * Returns whether another voter has a higher priority. That voter gets a head start, but no veto, as it may be
-     * down.
+     * Returns whether another voter has a higher leader priority. This replica then campaigns later than that voter. It
+     * still campaigns, because that voter may be down.
      */
     private boolean isOutranked() {
         for (PeerProgress peer : replicator.peers()) {
@@ -1717,7 +1760,8 @@ public final class RaftCore {
     }
 
     /**
-     * Returns the short delay of fast elections: 20 ms with default timing, which is a few round trips or two ticks.
+     * Returns the delay between campaigns after the leader is known to have died or resigned. It is 20 ms with default
+     * timing, which is a few round trips or two ticks.
      */
     private long shortNanos() {
         return config.heartbeatNanos() * 2 / 5;

@@ -25,7 +25,8 @@ final class RaftLogView {
     private long firstIndex;
     private long lastIndex;
 
-    // Parallel ascending arrays. The term of an index is that of the last start at or below the index.
+    // The first index of each term, in ascending order; a parallel array holds the terms. An entry belongs to the last
+    // term that starts at or before its index.
     private long[] termStarts = new long[8];
     private long[] termValues = new long[8];
     private int termCount;
@@ -72,12 +73,15 @@ final class RaftLogView {
         return firstIndex == 1 || (!terms.isEmpty() && terms.get(0).firstIndex() < firstIndex);
     }
 
-    /** Returns whether the index is {@code firstIndex - 1} and its term is lost. */
+    /** Returns whether the index is {@code firstIndex - 1} and corruption has made its term unknown. */
     boolean isUnknownFront(long index) {
         return !frontKnown && index == firstIndex - 1;
     }
 
-    /** Sets the lost term of the index before an empty log to the term that the leader reported. */
+    /**
+     * Sets the term of the entry just before an empty log to the term that the leader reported, if corruption had made
+     * that term unknown.
+     */
     void knowFront(long index, long term) {
         if (isUnknownFront(index) && lastIndex == index) {
             pushTerm(index, term);
@@ -270,9 +274,9 @@ final class RaftLogView {
             }
         }
         for (int i = 0; i < count; i++) {
-            // The backfilled terms also cover the entry before the previous first index. A log that was opened at that
-            // index knows only the last of those terms, and term 0 for index 0. If the first segment is lost, the term
-            // assumed for the previous first index may be lower than the backfilled terms.
+            // Keep only the old term records that apply from the previous first index on, because the fetched terms
+            // cover everything before it. Also skip an old term that is lower than the fetched ones: such a term was
+            // only a guess, made because the first segment was lost.
             boolean applies = i == count - 1 || starts[i + 1] > oldFirst;
             if (applies && (termCount == 0 || values[i] >= termValues[termCount - 1])) {
                 pushTerm(Math.max(starts[i], oldFirst), values[i]);
@@ -295,7 +299,8 @@ final class RaftLogView {
         termStarts = new long[count + terms.size() + 1];
         termValues = new long[count + terms.size() + 1];
         termCount = 0;
-        // The log on disk may be trimmed further than this view. Keep the terms that it no longer lists.
+        // The given terms come from the log on disk, which may be trimmed further than this view. Keep the older terms
+        // that the list no longer includes.
         long saidFrom = terms.isEmpty() ? Long.MAX_VALUE : terms.get(0).firstIndex();
         for (int i = 0; i < count && starts[i] <= upTo; i++) {
             if (i == 0 || starts[i] < saidFrom) {
@@ -307,7 +312,8 @@ final class RaftLogView {
                 pushTerm(start.firstIndex(), start.term());
             }
         }
-        // The term that was assumed for lost entries after the index may have been too low.
+        // Terms must never decrease along the log. Raise the term after upTo if necessary, because the term of corrupt
+        // entries there was guessed and may be too low.
         if (upTo < lastIndex) {
             pushTerm(upTo + 1, Math.max(nextTerm, lastTerm()));
         }

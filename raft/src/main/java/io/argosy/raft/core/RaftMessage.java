@@ -12,12 +12,13 @@ public sealed interface RaftMessage {
      * A RequestVote or PreVote request.
      *
      * @param term the candidate's term; for a pre-vote, the term in which it would campaign
-     * @param transfer whether this is a leadership transfer, in which case voters ignore leader stickiness (R13)
+     * @param transfer whether this is a leadership transfer, in which case voters grant votes even if the leader is
+     *     alive (R13)
      * @param leaderLost whether the candidate knows that the leader's process has died
-     * @param hollow whether this is a pre-vote of a backfilling replica, in which case an eligible voter with a
-     *     complete log should campaign instead (D2)
-     * @param givesUp whether every voter has responded in this term that it has no entry that the candidate lacks.
-     *     Voters whose logs were longer must then abandon their lost entries
+     * @param hollow whether this is a pre-vote of a replica that is still fetching older log entries. An eligible voter
+     *     with a complete log should then campaign instead (D2)
+     * @param givesUp whether voters must give up corrupt entries that the candidate lacks. It is set once every voter
+     *     has responded in this term, and none has a usable entry that the candidate lacks
      */
     record VoteRequest(
             long term,
@@ -30,7 +31,10 @@ public sealed interface RaftMessage {
             boolean givesUp)
             implements RaftMessage {
 
-        /** Creates a request that does not ask voters to abandon lost entries. */
+        /**
+         * Creates an ordinary vote request, which does not ask voters to give up corrupt entries that the candidate
+         * lacks.
+         */
         public VoteRequest(
                 long term,
                 long lastIndex,
@@ -59,8 +63,8 @@ public sealed interface RaftMessage {
         UNKNOWN_MEMBER,
         CANDIDATE_HOLLOW,
         /**
-         * The voter's log was longer, but it has lost the first entry that the candidate lacks, and nothing proves that
-         * the entry was ever durable.
+         * The voter's log is longer than the candidate's, but its first additional entry is corrupt and may be a torn
+         * write that never became durable.
          */
         LOST_MORE
     }
@@ -105,15 +109,17 @@ public sealed interface RaftMessage {
     /**
      * The leader's heartbeat.
      *
-     * @param commitIndex the leader's commit index; the receiver commits only entries that appends have verified (R18)
+     * @param commitIndex the leader's commit index; the receiver commits only entries that appends have shown to match
+     *     the leader's log (R18)
      * @param readRound the latest ReadIndex round; a response confirms all rounds up to it (R44)
-     * @param windowEnd the last index of the newest window that the leader has fully applied ({@link AppliedEntryHasher}), or 0
-     * @param windowHash the hash of that window, which must equal the receiver's hash
+     * @param windowEnd the last index of the newest block of 1,024 entries that the leader has applied and hashed
+     *     ({@link AppliedEntryHasher}), or 0
+     * @param windowHash the hash of that block, which the receiver compares with its own to detect divergence
      */
     record Heartbeat(long term, long commitIndex, long readRound, long session, long windowEnd, long windowHash)
             implements RaftMessage {
 
-        /** Creates a heartbeat without a window hash. */
+        /** Creates a heartbeat that carries no hash of applied entries. */
         public Heartbeat(long term, long commitIndex, long readRound, long session) {
             this(term, commitIndex, readRound, session, 0, 0);
         }

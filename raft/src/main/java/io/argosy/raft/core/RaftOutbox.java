@@ -31,7 +31,8 @@ final class RaftOutbox {
     }
 
     /**
-     * Returns whether the later response makes the earlier one redundant. A match implies a match of all lower indexes.
+     * Returns whether the later append response makes the earlier one redundant. Acknowledging an index also
+     * acknowledges all lower indexes.
      */
     private static boolean covers(AppendResponse later, AppendResponse earlier) {
         return !later.rejected()

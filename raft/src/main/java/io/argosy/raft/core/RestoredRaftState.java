@@ -5,14 +5,14 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The state that the core restores from storage at startup.
+ * The Raft state that is loaded from disk at startup.
  *
- * @param configs the memberships in the log, in ascending order, starting with the one in effect at {@code firstIndex -
- *     1} or later; empty for a store without a group
+ * @param configs the memberships that the log still knows, oldest first; empty if the replica belongs to no group. The
+ *     first may precede the log, because it was in effect when the log's first entry was appended
  * @param firstIndex the lowest index in the log, or {@code lastIndex + 1} if the log is empty
  * @param lastIndex the highest index in the log, or 0 if nothing was ever written
- * @param terms the first index of each term, in ascending order; the first element covers {@code firstIndex - 1} unless
- *     that term is lost
+ * @param terms the first index of each term, in ascending order. The list also covers the entry just before the log,
+ *     unless corruption has made that entry's term unknown
  * @param appliedIndex the index that is durable in the state machine, and therefore known to be committed
  * @param electable false while the log has corrupt entries; the replica then votes as if it had them, but does not
  *     campaign

@@ -50,7 +50,8 @@ final class TransferTargetSelector {
             return forbid(
                     Reason.UNREACHABLE, name + " does not respond to the leader: start it, or choose another replica");
         }
-        // If the local disk is full, a target whose disk may also be full is no worse.
+        // Reject a target with a slow or full disk, unless this leader's disk is full too, because the target is then
+        // no worse.
         if (peer.diskSlow && !disk.isFull()) {
             return forbid(
                     Reason.DISK_SLOW,

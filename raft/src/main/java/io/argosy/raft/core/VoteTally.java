@@ -6,8 +6,8 @@ import java.util.Set;
 
 /**
  * Counts the votes of one election round. Only an explicit grant counts, and this replica's own vote counts once it is
- * durable (R1, R7). Also tracks the voters that responded with LOST_MORE: their logs were longer than the candidate's,
- * but they have lost the additional entries.
+ * durable (R1, R7). Also tracks the voters that responded with LOST_MORE, which means that their logs are longer than
+ * the candidate's but the additional entries are corrupt.
  */
 final class VoteTally {
 

@@ -94,7 +94,10 @@ final class BulkTransferWorker implements SteppedWorker {
         post(() -> fetch.begin(leader, nanoClock.getAsLong()));
     }
 
-    /** Publishes the fetched snapshot, after the core has decided to install it. */
+    /**
+     * Durably marks the downloaded snapshot as complete, so that its installation resumes after a crash. Called after
+     * the core has decided to install it.
+     */
     void publish(boolean keepsLog, Runnable published) {
         post(() -> {
             fetch.publish(keepsLog);
@@ -128,7 +131,9 @@ final class BulkTransferWorker implements SteppedWorker {
         return scrub.status();
     }
 
-    /** Returns the highest index that may be trimmed while a peer is reading a snapshot. */
+    /**
+     * Returns the highest index that may be trimmed. A peer that is downloading a snapshot needs the entries after it.
+     */
     long pinnedIndex() {
         return source.pinnedIndex();
     }

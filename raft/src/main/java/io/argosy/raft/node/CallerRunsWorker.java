@@ -5,12 +5,12 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs a worker on a dedicated thread, but while that thread sleeps, a thread that submits work runs the step itself.
- * This avoids a thread hand-off, which costs more than the step. Bursts are left to the dedicated thread, which batches
- * them.
+ * Runs a worker's steps either on a dedicated thread or on the thread that submits work. While the dedicated thread
+ * sleeps, the submitting thread runs the step itself, because waking another thread costs more than the step. Bursts of
+ * work are left to the dedicated thread, which batches them.
  *
- * <p>Only one step runs at a time, and it sees the results of all earlier steps. No thread waits for another's step:
- * the running thread checks for new work after finishing, so none is missed. Because a step may run on any submitting
+ * <p>Only one step runs at a time, and it sees the results of all earlier steps. A thread never waits for another
+ * thread's step; the running thread checks for new work when it finishes. Because a step may run on any submitting
  * thread, callers must not hold a lock that a step may need.
  */
 final class CallerRunsWorker implements SteppedWorker, SteppedWorker.WakeupSignal {
@@ -24,7 +24,10 @@ final class CallerRunsWorker implements SteppedWorker, SteppedWorker.WakeupSigna
     private final AtomicBoolean taken = new AtomicBoolean(true);
     private volatile @Nullable SteppedWorker lane;
     private volatile @Nullable Throwable failure;
-    /** Whether the last step left work that the worker's {@link #hasWork} may not report. */
+    /**
+     * Whether another step is needed because the last step did not finish its work. The worker's {@link #hasWork} may
+     * not report such leftover work.
+     */
     private volatile boolean unfinished;
     /** The time at which the last step ended. Accessed only by the thread that runs a step. */
     private long lastTurnNanos;

@@ -51,9 +51,15 @@ final class DiskScrubber {
     private long totalBytes;
     private long damaged;
     private long repaired;
-    /** The corrupt ranges that are already counted and not repaired yet. */
+    /**
+     * The corrupt entry ranges that are not repaired yet. They are remembered so that the statistics count each only
+     * once.
+     */
     private List<CorruptRange> counted = List.of();
-    /** The segments with a corrupt redundant header or trailer that are already counted and not repaired yet. */
+    /**
+     * The segments that have a corrupt header copy or record trailer and are not repaired yet. They are remembered so
+     * that the statistics count each only once.
+     */
     private List<String> degraded = List.of();
     /** The corrupt state files, as a map from file name to problem. */
     private final Map<String, String> stateDamage = new TreeMap<>();
@@ -96,7 +102,7 @@ final class DiskScrubber {
     /** Restarts the scrub on an operator's request, at the given rate or at the configured rate if it is 0. */
     void begin(long bytesPerSecond, long nowNanos) throws IOException {
         if (phase == Phase.SMALL_FILES) {
-            return; // The current pass is almost done.
+            return; // No restart is needed: the current pass is almost done.
         }
         end(nowNanos);
         start(bytesPerSecond > 0 ? bytesPerSecond : config.bytesPerSecond(), nowNanos);

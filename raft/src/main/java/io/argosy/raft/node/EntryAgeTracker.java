@@ -18,7 +18,10 @@ final class EntryAgeTracker {
         this.markNanos = nowNanos;
     }
 
-    /** Returns the last index as of one to two intervals ago, or 0 if there was none. */
+    /**
+     * Returns the index up to which cached entries are old enough to evict. This is the log's last index as of one to
+     * two sampling intervals ago, or 0 if there is no such sample.
+     */
     long oldUpTo(long lastIndex, long nowNanos) {
         if (nowNanos - markNanos >= SPAN_NANOS) {
             oldIndex = markIndex;

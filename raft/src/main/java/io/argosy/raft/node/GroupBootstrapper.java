@@ -85,7 +85,10 @@ final class GroupBootstrapper {
                 });
     }
 
-    /** Returns a new membership if all seeds are empty, or that of an interrupted bootstrap if it matches all seeds. */
+    /**
+     * Chooses the initial membership. It is a new one if all configured peers have empty data directories. Otherwise it
+     * is the membership that an interrupted bootstrap stored, which must match all configured peers.
+     */
     private Membership decide(Map<ReplicaId, StoreDescription> seeds) {
         seeds.forEach((seed, description) -> {
             if (!description.member().id().equals(seed)) {
@@ -130,7 +133,7 @@ final class GroupBootstrapper {
         return existing;
     }
 
-    /** Makes the seeds adopt the membership one at a time, in ID order. */
+    /** Makes the configured peers durably store the initial membership, one at a time and in ID order. */
     private CompletableFuture<Void> adoptAll(List<ReplicaId> missing, Membership membership) {
         CompletableFuture<Void> done = CompletableFuture.completedFuture(null);
         for (ReplicaId seed : missing) {

@@ -47,13 +47,17 @@ final class LogApplier implements SteppedWorker {
     private AppliedEntryHasher window;
     private final Queue<HashedWindow> windows = new SpscUnboundedArrayQueue<>(16);
 
-    // Filled by the event loop. A proposal is queued before targetIndex reaches the index that decides it.
+    // The proposals that await their result. The event loop adds each proposal before it allows the applier to apply
+    // the proposal's index.
     private final Queue<RaftProposal> proposals = new SpscUnboundedArrayQueue<>(1024);
     private final Queue<PendingRead> reads = new SpscUnboundedArrayQueue<>(64);
     private volatile long targetIndex;
     /** The highest index for which a caller is waiting. */
     private volatile long awaitedIndex;
-    /** Whether the applier is accumulating a batch, so that only entries with a waiting caller wake it. */
+    /**
+     * Whether the applier is waiting for more entries to form a larger batch. Meanwhile, it is woken only for an entry
+     * that a caller is waiting for.
+     */
     private volatile boolean gathering;
 
     private volatile boolean finishing;
@@ -76,7 +80,7 @@ final class LogApplier implements SteppedWorker {
     /** A request to replace the state with a snapshot. {@code restored} is called on completion. */
     private record RestoreRequest(Path folder, long index, Runnable restored) {}
 
-    /** The hash of a window of 1,024 applied entries. */
+    /** The hash of a block of 1,024 consecutive applied entries, which replicas compare to detect divergence. */
     record HashedWindow(long endIndex, long hash) {}
 
     private record PendingRead(long index, CompletableFuture<Long> answer) {}
@@ -100,7 +104,7 @@ final class LogApplier implements SteppedWorker {
 
     // ------------------------------------------------------------------------------------------ for the loop thread
 
-    /** Registers an appended proposal, which is completed once its log index is decided. */
+    /** Registers an appended proposal, which is completed once the applied entries show whether it was committed. */
     void await(RaftProposal proposal) {
         proposals.add(proposal);
     }
@@ -117,7 +121,7 @@ final class LogApplier implements SteppedWorker {
         wake.raise();
     }
 
-    /** Removes and returns the oldest pending window hash. */
+    /** Removes and returns the oldest hash of 1,024 applied entries that the event loop has not collected yet. */
     Optional<HashedWindow> takeWindow() {
         return Optional.ofNullable(windows.poll());
     }
@@ -277,9 +281,10 @@ final class LogApplier implements SteppedWorker {
     }
 
     /**
-     * Completes the proposals that the applied entry decides. The proposal at this index succeeded if the terms match.
-     * A proposal of an older term at this or a higher index failed, because it cannot follow a committed entry of a
-     * newer term. A local truncation alone decides nothing, because another replica may still have the entry.
+     * Completes the proposals whose outcome follows from the applied entry. The proposal at the same index succeeded if
+     * its term matches. A proposal of an older term at this or a higher index failed, because it cannot follow a
+     * committed entry of a newer term. A local truncation alone does not fail a proposal, because another replica may
+     * still have the entry.
      */
     private void decide(LogEntry applied) {
         for (RaftProposal head = proposals.peek(); head != null; head = proposals.peek()) {

@@ -46,7 +46,7 @@ final class MissingLogFetcher {
     private Optional<ReplacementSegment> patch = Optional.empty();
     private List<ReplicaId> sources = List.of();
     private int source;
-    /** The last index that peers could not provide, and the number of peers that were asked for it. */
+    /** The index of the last entry that could not be fetched, and the number of peers that failed to provide it. */
     private long failedIndex;
 
     private int failures;
@@ -66,7 +66,10 @@ final class MissingLogFetcher {
 
     private long fetchedBytes;
     private boolean trimmedElsewhere;
-    /** Whether the patch covers only the end of its segment, because no replica has the beginning. */
+    /**
+     * Whether the replacement segment covers only the later part of the corrupt segment, because no replica has the
+     * earlier entries any more.
+     */
     private boolean shortened;
 
     private long dueNanos;
@@ -96,7 +99,8 @@ final class MissingLogFetcher {
         long neededFromIndex();
 
         /**
-         * Returns the highest index that may be trimmed: the durable state covers it, and no snapshot reader needs it.
+         * Returns the highest index that may be trimmed: the state machine has durably applied it, and no peer that is
+         * downloading a snapshot needs it.
          */
         long droppableIndex();
 
@@ -227,7 +231,10 @@ final class MissingLogFetcher {
         phase = Phase.FILLING;
     }
 
-    /** Fetches the first entries, together with the term of the entry before them. */
+    /**
+     * Fetches the first entries of the range to repair, to learn the term of the entry before them. The header of the
+     * replacement segment needs that term.
+     */
     private void fetchPrevTerm() {
         IndexRange range = wanted;
         send(new BulkTransfer.ReadLog(range.from(), range.to(), BulkTransfer.PART_BYTES_MAX), first -> {
@@ -244,7 +251,10 @@ final class MissingLogFetcher {
         });
     }
 
-    /** Finds the range to fetch. A backfill copies one peer segment at a time, so it asks where that segment starts. */
+    /**
+     * Determines the range of entries to fetch. Entries before the start of the local log are copied one segment at a
+     * time, so the peer is asked where its segment starts.
+     */
     private void locate() {
         if (!prepending) {
             fetchPrevTerm();
@@ -284,7 +294,8 @@ final class MissingLogFetcher {
             } catch (CorruptEntryException e) {
                 log.debug("more corruption found during repair index={}", next);
             } catch (TrimmedException | IllegalArgumentException e) {
-                // Stop early: a throttled read takes long, and insert() would reject the patch anyway.
+                // Stop now, because the rate-limited fetch takes long and the log would reject the replacement segment
+                // anyway.
                 abandon("the log was trimmed or truncated during the fetch");
                 return;
             }
@@ -356,7 +367,8 @@ final class MissingLogFetcher {
                 pace.consume(sizeOf(part.entries()), calls.nowNanos());
                 receiver.receive(part);
             } else {
-                // Locating a backfill segment takes two requests, whose failures count for the same index.
+                // Finding an older segment on a peer takes two requests. Count a failure of either against the same
+                // index.
                 long index = prepending && before == Phase.LOCATING ? raftLog.firstIndex() - 1 : request.fromIndex();
                 if (answer.isPresent() && answer.get() instanceof BulkTransfer.Rejected refused) {
                     onRejected(index, refused.reason());
@@ -414,8 +426,8 @@ final class MissingLogFetcher {
     }
 
     /**
-     * Returns whether the log can be trimmed past the corrupt entry: no peer has it, the state covers its whole
-     * segment, and its payload is not needed.
+     * Returns whether a corrupt entry that no peer has can be trimmed instead of repaired. The state machine must have
+     * durably applied the entry's whole segment, and must no longer need its payload.
      */
     private boolean canDropEntry() {
         long index = nextIndex();
@@ -513,7 +525,7 @@ final class MissingLogFetcher {
     /** Aborts the current fetch because the disk is full. */
     void abort() {
         if (phase == Phase.IDLE) {
-            later(RETRY_NANOS); // Creating the temporary file may have failed.
+            later(RETRY_NANOS); // Retry later: the temporary file may not have been created.
         } else if (phase != Phase.INSERTING) {
             abandon("disk full");
         }
@@ -532,7 +544,7 @@ final class MissingLogFetcher {
             try {
                 patch.get().close();
             } catch (IOException e) {
-                // The temporary files are deleted before the next patch starts.
+                // Harmless: the temporary files are deleted before the next replacement segment is built.
                 log.debug("closing a temporary log file failed", e);
             }
         }

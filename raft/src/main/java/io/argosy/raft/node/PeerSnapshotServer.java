@@ -52,7 +52,8 @@ final class PeerSnapshotServer {
         if (current.isEmpty() || nowNanos - takenNanos > FRESH_NANOS) {
             drop();
             if (!store.log().damage().isEmpty()) {
-                // A lost entry may have changed the membership, which the snapshot must contain (R25).
+                // A snapshot must contain the correct membership, and a corrupt entry may hide a membership change
+                // (R25).
                 return new BulkTransfer.Rejected(
                         BulkTransfer.Reason.LATER,
                         "the log of this replica is corrupt: a replica with an intact log must be the leader");
@@ -81,7 +82,7 @@ final class PeerSnapshotServer {
         pinnedIndex = store.log().firstIndex();
         long index = stateMachine.snapshot(store.checkpointDirectory());
         if (index == 0) {
-            store.checkpointDirectory(); // Deletes the files that were written.
+            store.checkpointDirectory(); // This call empties the directory, which deletes the snapshot files.
             return false;
         }
         OutgoingSnapshot taken = store.offerSnapshot(index);

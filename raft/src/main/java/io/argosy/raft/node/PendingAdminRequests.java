@@ -58,7 +58,10 @@ final class PendingAdminRequests {
         }
     }
 
-    /** Completes the change if its outcome is known. Within its term, no other entry can replace it at its index. */
+    /**
+     * Completes the membership change if its outcome is known. While the term is unchanged, no other entry can replace
+     * the change, so it has succeeded once its index is committed.
+     */
     private boolean isDecided(PendingChange change) {
         if (core.term() == change.term && core.commitIndex() >= change.index) {
             change.answer.complete(new RaftAdminResult.Done());

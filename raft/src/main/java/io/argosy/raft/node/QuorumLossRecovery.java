@@ -227,7 +227,7 @@ public final class QuorumLossRecovery implements AutoCloseable {
         List<RaftMember> learners =
                 before.learners().stream().filter(l -> alive.contains(l.id())).toList();
         if (left.isEmpty()) {
-            // Only learners survive, so promote the source to a voter.
+            // Only learners survive, so the replica whose log the group continues with becomes the only voter.
             left = List.of(before.member(source.id).orElseThrow());
             learners = learners.stream().filter(l -> !l.id().equals(source.id)).toList();
         }

@@ -22,9 +22,9 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Implements the administrative Raft operations, from any thread. A new replica's store first joins the group, so that
- * it follows the leader, and is then added to the membership. A store that joined but was never added waits harmlessly
- * as a non-member.
+ * Implements the administrative Raft operations, which may be called from any thread. Adding a replica takes two steps:
+ * its data directory is assigned to the group, so that it follows the leader, and then it is added to the membership.
+ * If the second step never happens, the replica waits harmlessly as a non-member.
  */
 final class RaftAdminOperations implements AdminOperations {
 

@@ -82,7 +82,9 @@ final class RaftLogWriter implements SteppedWorker {
     private volatile long ioSinceNanos;
 
     private final AtomicLong writableBytes = new AtomicLong();
-    /** The additional bytes allowed for entries that free space, beyond {@code writableBytes}. */
+    /**
+     * The bytes by which the limit {@code writableBytes} may be exceeded for commands that allow the log to be trimmed.
+     */
     private volatile long overdraftBytes;
 
     private volatile boolean full;
@@ -287,7 +289,8 @@ final class RaftLogWriter implements SteppedWorker {
             if (gathered instanceof WriterTask.Write write) {
                 gatherBatch(write);
             } else if (gathered instanceof WriterTask.Trim) {
-                // Later entries may contain copies of the data to be deleted, so they must be durable first.
+                // Fsync before trimming, because newer entries may hold the only remaining copy of data in the trimmed
+                // segments.
                 sync();
             }
             if (gathered instanceof WriterTask.Write || gathered instanceof WriterTask.JoinGroup) {
@@ -297,7 +300,7 @@ final class RaftLogWriter implements SteppedWorker {
         return !writes.isEmpty() || gathered != null;
     }
 
-    /** Performs the gathered work, and returns the nanoseconds until the next step. */
+    /** Performs the work that {@link #gather} selected, and returns the nanoseconds until the next step. */
     long perform() {
         if (!performWrites()) {
             return stopped ? ENDED : DISK_FULL_RETRY_NANOS;
@@ -466,7 +469,10 @@ final class RaftLogWriter implements SteppedWorker {
         }
     }
 
-    /** Sends the queued vote responses while the disk is full. They need only the hard state, which is preallocated. */
+    /**
+     * Sends the queued vote responses even though the disk is full. A vote requires only a write to the term and vote
+     * file, whose space is preallocated.
+     */
     private void releaseVotes() {
         List<WriterTask> waiting = new ArrayList<>(taken);
         for (WriterTask task = queue.poll(); task != null; task = queue.poll()) {

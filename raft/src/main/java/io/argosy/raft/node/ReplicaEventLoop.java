@@ -129,7 +129,7 @@ final class ReplicaEventLoop implements SteppedWorker {
 
     /** Whether the state is lost, so that nothing is applied until a snapshot has replaced it. */
     private volatile boolean stateLost;
-    /** A fetched snapshot whose installation waits for a hard state write. */
+    /** A downloaded snapshot that cannot be installed until a pending write of the term and vote file is durable. */
     private Optional<SnapshotManifest> undecided = Optional.empty();
     /** Whether the log on disk is trimmed further than the core knows. */
     private boolean trimAhead;
@@ -190,7 +190,7 @@ final class ReplicaEventLoop implements SteppedWorker {
         RaftConfig.ElectionTiming timing = config.timing();
         RaftConfig.ReplicationLimits limits = config.limits();
         this.tickNanos = timing.tick().toNanos();
-        // Stay well below the gap that the core would treat as a process pause.
+        // Keep the loop's longest sleep short, so that the Raft core does not mistake it for a process pause.
         this.restNanosMax =
                 Math.min(2 * timing.heartbeat().toNanos(), timing.electionMin().toNanos() / 4);
         this.electionMinNanos = timing.electionMin().toNanos();
@@ -199,8 +199,8 @@ final class ReplicaEventLoop implements SteppedWorker {
                 * config.peers().size();
         finishInstallation();
         long durablyApplied = stateMachine.durableAppliedIndex();
-        // The log was trimmed because the state covered the trimmed entries; without that state only a snapshot can
-        // replace them.
+        // If the log no longer has the entries that the state machine must apply next, the state machine has lost data
+        // and needs a snapshot.
         this.stateLost = durablyApplied < store.log().firstIndex() - 1;
         RestoredRaftState restored =
                 store.restored(Math.max(durablyApplied, store.log().firstIndex() - 1));
@@ -498,14 +498,14 @@ final class ReplicaEventLoop implements SteppedWorker {
         return writer.isFull() || rejecting || !stateMachine.hasSpace();
     }
 
-    /** Returns whether the log lacks older entries that the state still refers to (D2). */
+    /** Returns whether the log lacks older entries that the state machine still needs to read (D2). */
     private boolean isBackfilling() {
         return membership.isPresent() && store.log().firstIndex() > Math.max(1, stateMachine.neededFromIndex());
     }
 
     /**
-     * Trims the log, but never beyond the durable state, which replaces the trimmed entries (D11), or beyond a snapshot
-     * that a peer is reading, because that peer needs the following entries.
+     * Trims the log up to the index, within two limits. Entries that the state machine has not durably applied are kept
+     * (D11). So are the entries after a snapshot that a peer is downloading, because that peer needs them next.
      */
     void trim(long upToIndex) {
         long bounded = Math.min(upToIndex, droppableIndex());
@@ -640,7 +640,8 @@ final class ReplicaEventLoop implements SteppedWorker {
         takeCompletions(now);
         int taken = 0;
         for (RaftLoopEvent input = inbox.poll(); input != null; input = inbox.poll()) {
-            // Take completions before each input, because a peer's response may arrive before our own write completion.
+            // Report finished disk writes to the core before each input, because a peer's response may otherwise be
+            // processed before the local write that preceded it.
             takeCompletions(now);
             inputs.input(input, now);
             step(input, now);
@@ -690,7 +691,8 @@ final class ReplicaEventLoop implements SteppedWorker {
             undecided.ifPresent(this::decideOn);
         }
         long applied = applier.appliedIndex();
-        // During a snapshot installation, the applier is ahead of the core.
+        // Do not report the applied index during a snapshot installation, because it is then beyond the entries that
+        // the core knows.
         if (applied != appliedIndex && !core.installing()) {
             appliedIndex = applied;
             inputs.applied(applied, now);
@@ -788,8 +790,8 @@ final class ReplicaEventLoop implements SteppedWorker {
         } else if (input instanceof RaftLoopEvent.SnapshotComplete complete) {
             decideOn(complete.manifest());
         } else if (input instanceof RaftLoopEvent.StateRestored restored) {
-            // The core stopped accepting entries in an earlier iteration, so its writes are ahead of this task in the
-            // queue.
+            // No append can follow this change of the log: the core stopped accepting entries in an earlier iteration,
+            // so all its writes are already queued.
             SnapshotManifest manifest = restored.manifest();
             writer.change(
                     () -> {
@@ -817,7 +819,10 @@ final class ReplicaEventLoop implements SteppedWorker {
         }
     }
 
-    /** Reports a trim to the core, or defers it if the log is trimmed beyond the applied index that the core knows. */
+    /**
+     * Tells the Raft core that the log on disk was trimmed. The report is postponed during a snapshot installation, and
+     * until the core knows that all trimmed entries are applied.
+     */
     private void followTrim() {
         long first = store.log().firstIndex();
         trimAhead = core.installing() || first > appliedIndex + 1;
@@ -827,8 +832,9 @@ final class ReplicaEventLoop implements SteppedWorker {
     }
 
     /**
-     * Reports corruption and repairs to the core. The lost ranges are read first, so an entry repaired concurrently
-     * still counts as lost until its term and membership are known.
+     * Reports log corruption and repairs to the Raft core. The corrupt ranges are read before the terms and
+     * memberships. An entry that is repaired concurrently therefore counts as corrupt until the core has its term and
+     * membership.
      */
     private void followLog() {
         List<LostEntryRange> lost = damagedRanges();
@@ -838,8 +844,8 @@ final class ReplicaEventLoop implements SteppedWorker {
     }
 
     /**
-     * Requests a snapshot if an unrepairable entry blocks the applier. A corrupt entry that is already applied does not
-     * block it, but a later one in the same segment may.
+     * Requests a snapshot if the state machine cannot advance past a corrupt entry that no peer can provide. If that
+     * entry is already applied, a later corrupt entry in the same segment may still block the state machine.
      */
     private void needSnapshotPast(IndexRange entries) {
         long appliedHere = applier.appliedIndex();
@@ -1103,7 +1109,7 @@ final class ReplicaEventLoop implements SteppedWorker {
         } else if (input instanceof RaftLoopEvent.ReadIndexRequested read) {
             read.answer().completeExceptionally(notLeading());
         } else if (input instanceof RaftLoopEvent.Adopted adopted) {
-            // The adoption is durable, although it has not taken effect yet.
+            // Report success: joining the group is already durable, although the stopped event loop will not act on it.
             adopted.answer().complete(null);
         } else if (input instanceof RaftLoopEvent.Change change) {
             change.answer().complete(new RaftAdminResult.NotLeader(Optional.empty()));

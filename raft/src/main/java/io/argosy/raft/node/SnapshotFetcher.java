@@ -183,15 +183,18 @@ final class SnapshotFetcher {
                 receiving.manifest().sizeBytes()));
     }
 
-    /** Publishes the snapshot for installation. After a crash, the next startup completes the installation. */
+    /**
+     * Durably marks the downloaded snapshot as complete and ready to install. After a crash, the next startup completes
+     * the installation.
+     */
     void publish(boolean keepsLog) throws IOException {
         IncomingSnapshot whole = incoming.orElseThrow();
         whole.close();
         try {
             whole.publish(keepsLog);
         } catch (DiskFullException e) {
-            // Fatal, because the core accepts no entries until the installation. A restart returns to the previous
-            // state.
+            // A full disk is fatal at this point, because the core accepts no entries until the snapshot is installed.
+            // After a restart, the replica continues with its previous state.
             throw new IOException("no space to publish a snapshot", e);
         }
     }

@@ -23,12 +23,16 @@ final class ColdFileReader implements Disk.PositionalReader, Closeable {
     static final long PART_BYTES = 16 << 20;
 
     /**
-     * The bytes read directly before a region counts as reread. The extra quarter allows for one reader's overlapping
-     * reads.
+     * The bytes of a 16 MiB file region that are read with direct I/O before reads switch to the page cache. Reading
+     * more than the region's size indicates several readers, which benefit from caching. The extra quarter allows for
+     * one reader's overlapping reads.
      */
     private static final long COLD_BYTES = PART_BYTES + PART_BYTES / 4;
 
-    /** Smaller reads are not worth the page cache check, although sequential ones also trigger readahead. */
+    /**
+     * Reads below this size always use the page cache, because checking whether their data is cached costs too much.
+     * Sequential small reads can therefore still trigger the kernel's readahead.
+     */
     static final int READ_BYTES_MIN = 32 << 10;
 
     /** The alignment of direct reads. File systems with larger blocks fall back to the page cache. */
@@ -52,7 +56,10 @@ final class ColdFileReader implements Disk.PositionalReader, Closeable {
     private final PageCacheProbe pageCache;
     private final Optional<ReopeningReadChannel> direct;
 
-    /** Per region, the bytes to read before deciding again: positive for direct I/O, negative for the page cache. */
+    /**
+     * For each 16 MiB region of the file, the number of bytes left to read before the read method is chosen again. A
+     * positive value selects direct I/O, and a negative value the page cache.
+     */
     private final Map<Long, Long> budgets = new HashMap<>();
 
     ColdFileReader(Path file, ThreadLocal<ByteBuffer> buffers, PageCacheProbe pageCache) throws IOException {
@@ -110,8 +117,8 @@ final class ColdFileReader implements Disk.PositionalReader, Closeable {
     }
 
     /**
-     * Returns whether this read should use direct I/O, and charges it to the region's budget. Synchronized because
-     * readers share the budgets, and one probe serves all of them.
+     * Returns whether this read should use direct I/O instead of the page cache, and counts its bytes for its 16 MiB
+     * file region. Synchronized because all readers share the counts, so that one page cache check serves all of them.
      */
     synchronized boolean shouldBypass(long position, int bytes) throws IOException {
         if (direct.isEmpty()) {

@@ -15,7 +15,10 @@ record DirectChannel(FileChannel channel, int blockBytes) implements Closeable {
     /** Smaller blocks are rounded up to this size, so that direct and buffered writes do not share a page. */
     private static final int BLOCK_BYTES_MIN = 4096;
 
-    /** With larger blocks, such as the records of ZFS, most of an append would go through the page cache anyway. */
+    /**
+     * The largest file system block size for which direct I/O is used. Only whole blocks can be written directly, so
+     * with larger blocks, as on ZFS, most of an append would go through the page cache anyway.
+     */
     private static final int BLOCK_BYTES_MAX = 64 << 10;
 
     /** Opens an existing file. */
@@ -24,7 +27,7 @@ record DirectChannel(FileChannel channel, int blockBytes) implements Closeable {
         DirectChannel open(Path file) throws IOException;
     }
 
-    /** As {@link Opener#open}. */
+    /** Opens an existing file for direct I/O; see {@link Opener#open}. */
     static DirectChannel open(Path file) throws IOException {
         OpenOption direct =
                 DirectIo.OPTION.orElseThrow(() -> new IOException("the Java runtime lacks the module jdk.unsupported"));

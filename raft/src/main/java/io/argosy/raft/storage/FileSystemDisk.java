@@ -30,7 +30,10 @@ public final class FileSystemDisk implements Disk {
 
     private static final Logger log = LoggerFactory.getLogger(FileSystemDisk.class);
 
-    /** For a smaller append, the additional disk request costs more than the pages that it saves. */
+    /**
+     * The minimum size of an append that uses direct I/O. For a smaller append, the additional disk request costs more
+     * than bypassing the page cache saves.
+     */
     static final int DIRECT_BYTES_MIN = 128 << 10;
 
     /**

@@ -11,9 +11,9 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * The file that stores the term and vote. Each save writes both slots in turn, so a crash leaves at least one intact,
- * and later corruption of a slot never revives an older vote. Thread-safe, because any thread may record a write
- * failure here while the log writer is saving a vote.
+ * The file that stores the term and vote, in two copies. Each save writes one copy after the other. A crash therefore
+ * leaves at least one intact, and later corruption of one copy never brings back an older vote. Thread-safe, because
+ * any thread may record a write failure in this file while the log writer is saving a vote.
  */
 final class HardStateFile implements Closeable {
 
@@ -25,7 +25,10 @@ final class HardStateFile implements Closeable {
 
     private final TwoSlotFile file;
     private HardState state;
-    /** The machine's boot ID while the log is being written without fsync. */
+    /**
+     * The machine's boot ID, stored while the log is written without fsync. A different boot ID at startup shows that
+     * unsynced entries may be lost.
+     */
     private Optional<UUID> unsyncedSince;
 
     private HardStateFile(TwoSlotFile file, SlotValue saved) {
@@ -109,7 +112,10 @@ final class HardStateFile implements Closeable {
         state = next;
     }
 
-    /** Verifies both slots and rewrites them if they are corrupt. Returns whether they were rewritten. */
+    /**
+     * Verifies both copies of the term and vote in the file, and rewrites them if either is corrupt. Returns whether
+     * they were rewritten.
+     */
     synchronized boolean repairIfCorrupt() throws IOException {
         if (file.isAsWritten()) {
             return false;

@@ -45,19 +45,22 @@ public final class IncomingSnapshot implements Closeable {
         return new IncomingSnapshot(disk, dataFolder, manifest);
     }
 
-    /** Returns the snapshot that was published but not yet installed, if any, and deletes an unpublished one. */
+    /**
+     * Returns the snapshot that was completely downloaded and marked for installation before the last shutdown, if any.
+     * Deletes the files of any other download.
+     */
     static Optional<SnapshotManifest> recover(Disk disk, Path dataFolder) throws IOException {
         Path file = dataFolder.resolve(MANIFEST);
         if (disk.exists(file)) {
             Optional<SnapshotManifest> found = SnapshotManifest.decode(AtomicFile.load(disk, file));
             if (found.isEmpty()) {
-                // The manifest was fully synced before its rename, so this is corruption. The log may already be reset,
-                // so there is no previous state to fall back to.
+                // The manifest was fsynced before it was renamed, so this is corruption and not a torn write. The
+                // replica cannot fall back to its previous state, because the log may already have been deleted.
                 throw new CorruptStoreException(
                         file + " is corrupt, and a snapshot is partly installed: remove the replica from its group and"
                                 + " add it again empty.");
             }
-            // The files were verified before publication, but may have been corrupted since.
+            // The files were verified after the download, but may have been corrupted since.
             if (!new IncomingSnapshot(disk, dataFolder, found.get()).verify()) {
                 throw new CorruptStoreException("a file in " + dataFolder.resolve(FOLDER)
                         + " is corrupt, and a snapshot is partly installed: remove the replica from its group and"
@@ -176,13 +179,16 @@ public final class IncomingSnapshot implements Closeable {
         }
     }
 
-    /** Returns whether the published snapshot replaces only the state, because the log has its last entry. */
+    /**
+     * Returns whether the snapshot being installed replaces only the state machine's state. The log is kept if it
+     * contains the snapshot's last entry.
+     */
     static boolean keepsLog(Disk disk, Path dataFolder) throws IOException {
         return disk.exists(dataFolder.resolve(KEEPS_LOG));
     }
 
     /**
-     * Durably publishes the snapshot, so that a restart completes its installation.
+     * Durably marks the snapshot as complete, so that a restart finishes its installation.
      *
      * @param keepsLog whether the log has the snapshot's last entry and is kept; otherwise the log is deleted and
      *     restarts after the snapshot

@@ -59,8 +59,8 @@ public final class LocalStore implements ReplicaStore {
     }
 
     /**
-     * Opens the store in the directory, or creates one if the directory is empty. Starts a background thread that saves
-     * the tail mark and preallocates log space.
+     * Opens the store in the directory, or creates one if the directory is empty. Starts a background thread that
+     * preallocates log space and records how far the log is durable.
      *
      * @param uuids generates random UUIDs
      * @throws Disk.StoreLockedException if another replica is using the directory
@@ -97,14 +97,15 @@ public final class LocalStore implements ReplicaStore {
             if (identity.isEmpty()) {
                 return create(files, lock, uuids.get(), attended);
             }
-            // The directory entries may also be unsynced, and would be lost on a power failure.
+            // The previous process may have created or renamed files without an fsync of the directory. A power failure
+            // would undo those changes.
             disk.syncDirectory(folder);
             HardStateFile hardState = HardStateFile.open(disk, folder);
             IncomingSnapshot.deleteDirectory(disk, folder.resolve(OutgoingSnapshot.FOLDER));
             IncomingSnapshot.deleteDirectory(disk, folder.resolve(ReplacementSegment.FOLDER));
             Optional<SnapshotManifest> published = IncomingSnapshot.recover(disk, folder);
-            // A published snapshot invalidates the log unless the log is kept. Nothing was appended after the
-            // publication.
+            // If a snapshot installation was interrupted and the snapshot replaces the log, start a new log after it.
+            // No entry is lost, because none is appended during an installation.
             SegmentedLog log = published.isPresent() && !IncomingSnapshot.keepsLog(disk, folder)
                     ? SegmentedLog.createAfter(
                             files,
@@ -242,7 +243,8 @@ public final class LocalStore implements ReplicaStore {
     @Override
     public RestoredRaftState restored(long appliedIndex) throws IOException {
         log.markLostUpTo(appliedIndex, "applied by the state machine, but not in the log");
-        // Save the memberships only now that the end of the log is known. The old file may list those of lost entries.
+        // Update the membership backup file only now that the end of the log is known. Until now, the file was needed
+        // for the memberships of lost entries.
         log.recordMemberships();
         List<TermStart> terms = log.terms();
         return new RestoredRaftState(
@@ -399,8 +401,9 @@ public final class LocalStore implements ReplicaStore {
     }
 
     /**
-     * Runs one step of the background thread's work: saves the tail mark, preallocates one chunk, and shrinks a surplus
-     * spare file. Must not run concurrently with writes.
+     * Runs one step of the background thread's work: records how far the log is durable, preallocates one chunk of the
+     * active segment, and shrinks a trimmed segment file that is not needed for reuse. Must not run concurrently with
+     * writes.
      */
     public void maintain() throws IOException {
         if (!log.markSaved()) {

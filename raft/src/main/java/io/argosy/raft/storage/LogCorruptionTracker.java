@@ -10,8 +10,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Tracks the corruption in a log: which entries are unreadable, whether their terms are known, and which segments have
- * a corrupt redundant copy. The lists are copy-on-write. Updates are synchronized, because readers report corruption
- * while the writer clears it.
+ * a corrupt header copy or record trailer. The lists are copy-on-write. Updates are synchronized, because readers
+ * report corruption while the writer clears it.
  */
 final class LogCorruptionTracker {
 
@@ -20,7 +20,10 @@ final class LogCorruptionTracker {
     private volatile List<CorruptRange> damage;
     /** The corrupt ranges whose terms are still known for certain. A truncation removes them. */
     private volatile List<CorruptRange> termsKnown;
-    /** The corrupt ranges for which nothing proves that they were ever durable. This list only shrinks. */
+    /**
+     * The corrupt ranges that may be torn writes, because there is no evidence that they were ever fsynced. This list
+     * only shrinks.
+     */
     private volatile List<CorruptRange> doubtful;
 
     /** Sealed segments with a corrupt header copy or record trailer. They are rewritten like other corrupt segments. */
@@ -49,17 +52,20 @@ final class LogCorruptionTracker {
         return CorruptRanges.covers(doubtful, index) && CorruptRanges.covers(damage, index);
     }
 
-    /** Returns whether any entry in the range is not proven to have been durable, even if it is no longer corrupt. */
+    /**
+     * Returns whether startup recovery classified any entry in the range as a possible torn write. Entries that have
+     * since been repaired can also count.
+     */
     boolean hasDoubt(long from, long to) {
         return CorruptRanges.covers(doubtful, from, to);
     }
 
-    /** Returns the first index that is not proven to have been durable, or 0 if there is none. */
+    /** Returns the first index of the corrupt entries that may be torn writes, or 0 if there are none. */
     long doubtFrom() {
         return doubtful.stream().mapToLong(CorruptRange::fromIndex).min().orElse(0);
     }
 
-    /** Returns the last index that is not proven to have been durable, or 0 if there is none. */
+    /** Returns the last index of the corrupt entries that may be torn writes, or 0 if there are none. */
     long doubtTo() {
         return doubtful.stream().mapToLong(CorruptRange::toIndex).max().orElse(0);
     }

@@ -8,20 +8,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The log's background thread. It saves the tail mark within {@link #TURN_MILLIS} of an fsync, preallocates zeroed
- * space, and deletes surplus spare files. It sleeps while idle. If it fails, the log accepts no more writes.
+ * The log's background thread. Within {@link #TURN_MILLIS} of an fsync, it saves the {@link LogTailMark}, which records
+ * how far the log is durable. It also preallocates zeroed space, and deletes trimmed segment files that are not needed
+ * for reuse. It sleeps while idle. If it fails, the log accepts no more writes.
  */
 final class LogMaintenanceThread implements Runnable {
 
     private static final Logger log = LoggerFactory.getLogger(LogMaintenanceThread.class);
 
-    /** The delay before the tail mark is saved for the first fsync after an idle period. */
+    /**
+     * The delay between the first fsync after an idle period and saving the log's durable end position
+     * ({@link LogTailMark}).
+     */
     private static final int LAG_MILLIS = 5;
 
     /**
-     * The interval between rounds while the writer is busy. Each round fsyncs the tail mark and at most one chunk of
-     * zeros (10 MiB/s). A shorter interval competes with the writer's fsyncs. Measured: 5 ms raised the p50 of a 4 KiB
-     * fsync by a third, and 20 ms raised the p99 of a send by a third with three replicas on one disk.
+     * The interval between rounds of background work while the log writer is busy. Each round fsyncs the log's durable
+     * end position and at most one chunk of preallocated zeros (10 MiB/s). A shorter interval competes with the
+     * writer's fsyncs. Measured: 5 ms raised the p50 of a 4 KiB fsync by a third, and 20 ms raised the p99 of a send by
+     * a third with three replicas on one disk.
      */
     private static final int TURN_MILLIS = 100;
 

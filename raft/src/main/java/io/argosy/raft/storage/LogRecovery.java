@@ -18,7 +18,10 @@ final class LogRecovery {
 
     private static final Logger log = LoggerFactory.getLogger(LogRecovery.class);
 
-    /** The bytes before the tail mark that are fully verified. Only the headers of older records are read. */
+    /**
+     * The number of bytes before the log's recorded durable end that are fully verified at startup. Of older records,
+     * only the headers are read.
+     */
     private static final long CHECKED_BYTES = 64L << 20;
 
     private final SegmentedLog.LogDirectory files;
@@ -37,7 +40,10 @@ final class LogRecovery {
     private long firstIndex;
     private long nextIndex;
     private boolean writable;
-    /** The last readable segment, with all its known truncations. */
+    /**
+     * The description of the last readable segment, including its truncations, for the header of a new segment that
+     * follows it.
+     */
     private SegmentHeader.PreviousSegment last = SegmentHeader.PreviousSegment.NONE;
 
     /**
@@ -73,7 +79,8 @@ final class LogRecovery {
         if (files.disk().exists(path)) {
             TwoSlotFile tail = TwoSlotFile.open(files.disk(), path, LogTailMark.MAGIC, TwoSlotFile.SLOT_BYTES);
             if (tail.value().isPresent()) {
-                // Fsync the tail mark, which may be only in the page cache, because segments are deleted based on it.
+                // Fsync the record of the log's durable end, because recovery deletes segments based on it, and it may
+                // be only in the page cache.
                 tail.save(tail.value().get());
                 return tail;
             }
@@ -104,7 +111,8 @@ final class LogRecovery {
         if (!writable) {
             startAfterGap();
         }
-        // Entries that the tail mark lists as doubtful stay so: later records do not prove that they were durable.
+        // Corrupt entries that an earlier recovery recorded as possible torn writes keep that status. Records written
+        // after that recovery do not prove that those entries were ever durable.
         mark.ifPresent(m -> damage.stream()
                 .filter(d -> m.doubtFrom() != 0 && d.fromIndex() >= m.doubtFrom() && d.toIndex() <= m.doubtTo())
                 .filter(d -> !doubtful.contains(d))
@@ -192,7 +200,8 @@ final class LogRecovery {
         }
         SegmentHeader header = candidate.header().get();
         prevTerm(header);
-        // Use the header's membership even if its entry is corrupt, because a repair needs to know the peers.
+        // Take the membership from the segment header if the log entry that contained it is unreadable, because the
+        // replica must know its peers to repair the log.
         header.config()
                 .filter(c -> c.index() > lastConfigIndex() && isLost(c.index()) && !isOutdated(c))
                 .ifPresent(configs::add);
@@ -222,7 +231,8 @@ final class LogRecovery {
     }
 
     /**
-     * Records the header's previous term. It may be too low if that entry was already lost when the file was created.
+     * Records the term of the entry before the segment, as stated in the segment's header. The stated term may be too
+     * low if that entry was already corrupt when the segment was created.
      */
     private void prevTerm(SegmentHeader header) {
         long before = header.firstIndex() - 1;
@@ -302,7 +312,8 @@ final class LogRecovery {
         SegmentScanner.DurabilityProof proof = SegmentScanner.DurabilityProof.NONE;
         long bodiesFrom = 0;
         if (next.isPresent()) {
-            // A segment is created only after the previous one is durable.
+            // The next segment proves that this whole segment was durable, because a segment is created only after the
+            // previous one is fsynced.
             proof = new SegmentScanner.DurabilityProof(
                     Long.MAX_VALUE,
                     next.get().firstIndex() - 1,
@@ -331,7 +342,8 @@ final class LogRecovery {
         termsKnown.addAll(scan.termsKnown);
         doubtful.addAll(scan.doubtful);
         nextIndex = scan.lastIndex() + 1;
-        // If the next segment predates the truncation, its header records fewer truncations for this segment.
+        // A truncation at the end of this segment invalidates the next segment if that segment is older. This is the
+        // case if its header counts fewer truncations for this segment than the scan found.
         boolean truncated = scan.endsWithTruncation()
                 && next.flatMap(SegmentFile::header)
                         .map(h -> h.before().epoch() == header.epoch()
@@ -377,8 +389,8 @@ final class LogRecovery {
     }
 
     /**
-     * Deletes the segments that a truncation removed. The new tail mark must be durable first, because the old one may
-     * refer to them.
+     * Deletes the segments that a truncation removed. The log's new durable end ({@link LogTailMark}) must be saved
+     * first, because the old one may refer to those segments.
      */
     void discardLeftovers() throws IOException {
         // Delete from the end and fsync each deletion, so that a crash leaves no gap after the truncated segment.
@@ -391,7 +403,7 @@ final class LogRecovery {
         }
     }
 
-    /** Reports corruption if the tail mark refers to a segment that is missing. */
+    /** Reports corruption if the segment that should contain the log's recorded durable end is missing. */
     private void checkMark() {
         if (mark.isEmpty()) {
             return;
@@ -407,7 +419,10 @@ final class LogRecovery {
         }
     }
 
-    /** Restores memberships whose entries are lost from the membership file, in case no segment header has them. */
+    /**
+     * Restores the memberships whose log entries are corrupt or missing. They are read from the membership backup file,
+     * because a segment header may not have them.
+     */
     private void restoreLostConfigs() throws IOException {
         if (recorded.isEmpty() && !damage.isEmpty()) {
             throw MembershipFile.unreadable(folder);

@@ -9,7 +9,10 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
-/** Determines, from a snapshot of the log's state, which segments must be rewritten and whether a patch fits. */
+/**
+ * Plans log repairs from an immutable view of the log. It determines which segments must be rewritten, and whether a
+ * replacement segment is consistent with its neighbors.
+ */
 record LogRepairPlanner(
         List<LogSegment> segments,
         List<TermStart> terms,
@@ -19,9 +22,10 @@ record LogRepairPlanner(
         LogCorruptionTracker losses) {
 
     /**
-     * Returns the index ranges to rewrite, oldest first. Each is a segment with any lost entries after it, or a gap
-     * between segments. They are followed by the segments that have a corrupt redundant copy, or whose header has the
-     * wrong previous term or membership.
+     * Returns the index ranges that must be rewritten. Ranges with corrupt or missing entries come first, oldest first.
+     * Each covers one segment and any missing entries after it, or a gap between segments. Then come segments whose
+     * entries are intact, but which have a corrupt header copy or record trailer, or a header with the wrong previous
+     * term or membership.
      */
     List<IndexRange> patchRanges() {
         List<IndexRange> ranges = new ArrayList<>();
@@ -62,8 +66,8 @@ record LogRepairPlanner(
     }
 
     /**
-     * Returns whether the segment's header has the wrong previous term or membership. This happens if the segment was
-     * created after a gap, and the repaired entries contradict the values that were assumed.
+     * Returns whether the segment's header states the wrong previous term or membership. Both values are guessed when a
+     * segment is created after missing entries, and repairing those entries can show that the guess was wrong.
      */
     boolean hasWrongHeader(LogSegment segment) {
         long before = segment.firstIndex() - 1;
@@ -72,9 +76,9 @@ record LogRepairPlanner(
     }
 
     /**
-     * Returns whether the segment's header may contain assumed values, because it was created after the preceding
-     * entries and their terms were lost. A segment created before the loss refers to a predecessor that is also lost,
-     * or that was longer than its remains.
+     * Returns whether the previous term and membership in the segment's header may be guesses. They are guessed when a
+     * segment is created after the entries before it, and their terms, were lost. If the segment is older than the
+     * loss, its header describes a previous segment that is now missing or shorter.
      */
     boolean mayHaveWrongHeader(Optional<LogSegment> inFront, LogSegment segment) {
         SegmentHeader header = segment.header;
@@ -90,15 +94,18 @@ record LogRepairPlanner(
                 || inFront.filter(i -> i.header.isReplacement()).isPresent();
     }
 
-    /** Returns whether the header has the wrong membership. A backfilled segment may have none, which is valid. */
+    /**
+     * Returns whether the segment's header states the wrong membership. A header without a membership is valid, because
+     * an older segment that was fetched from a peer may have none.
+     */
     private boolean namesAnotherMembership(SegmentHeader header) {
         boolean namesNone = header.isReplacement() && header.config().isEmpty();
         return !namesNone && !header.config().equals(LogRecovery.configBefore(header.firstIndex(), configs));
     }
 
     /**
-     * Returns whether a patch's terms are consistent with the adjacent entries. Lost terms are not compared, because a
-     * header after a gap may contain an assumed term.
+     * Returns whether the terms in a replacement segment are consistent with the entries before and after it. Terms
+     * that corruption has made unknown are not compared, because the log has only a guess for them.
      */
     boolean termsFit(List<TermStart> made, long from, long to) {
         long knownFrom = terms.get(0).firstIndex();

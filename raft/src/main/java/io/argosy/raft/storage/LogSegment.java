@@ -29,10 +29,16 @@ final class LogSegment {
     /** The checksum of the last record header. Writer thread only. */
     int chain;
 
-    /** The truncations in this segment. Updated by the writer thread. */
+    /**
+     * The number of truncation records in this segment and the lowest index that they removed. Updated by the writer
+     * thread.
+     */
     volatile SegmentRecordHeader.TruncationSummary cuts = SegmentRecordHeader.TruncationSummary.NONE;
 
-    /** The weight of the log's own reference, which exceeds any possible number of readers. */
+    /**
+     * The amount that the log's own reference adds to the reference count. It exceeds any possible number of readers,
+     * so the count shows whether the log still uses the segment.
+     */
     private static final int LOG = 1 << 24;
 
     /** The reference count: the current users, plus {@link #LOG} until the log drops the segment. */

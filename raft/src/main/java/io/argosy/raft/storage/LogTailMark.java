@@ -4,14 +4,15 @@ import java.nio.ByteBuffer;
 import java.util.Optional;
 
 /**
- * A record, stored outside the segments, of how far the log is known to be durable: up to the position in the segment
- * with this epoch, and all older segments from {@code firstIndex} on.
+ * A checkpoint of how far the log is known to be durable. It is stored outside the segments, so that recovery can tell
+ * corruption from a torn write. It covers one segment, identified by its random epoch, up to a position, and all older
+ * segments from {@code firstIndex} on.
  *
  * @param firstIndex the lowest index that must exist
  * @param segmentIndex the first index of that segment
  * @param cuts the truncations in that segment
- * @param doubtFrom the start of the corrupt entries, up to {@code doubtTo}, that may never have been durable despite
- *     later writes; 0 if there are none
+ * @param doubtFrom the first index of the corrupt entries, up to {@code doubtTo}, that may be torn writes although the
+ *     checkpoint covers them; 0 if there are none
  */
 record LogTailMark(
         long firstIndex,

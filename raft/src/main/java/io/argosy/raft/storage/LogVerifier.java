@@ -7,8 +7,8 @@ import java.util.Optional;
 
 /**
  * One verification pass over all segments, in steps so that the caller can throttle it. Corrupt entries are reported in
- * {@link RaftLog#damage()}, and segments with only a corrupt redundant copy in {@link RaftLog#patchRanges()}. Not
- * thread-safe.
+ * {@link RaftLog#damage()}. Segments in which only a header copy or record trailer is corrupt are reported in
+ * {@link RaftLog#patchRanges()}. Not thread-safe.
  */
 public final class LogVerifier {
 

@@ -15,10 +15,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A backup of the two newest memberships, next to the log. Without it, a replica that lost a membership entry would
- * compute quorums from the previous membership (R50). An intact log entry takes precedence. Two are enough, because
- * only the newest can be uncommitted and therefore truncated. Each save writes both slots, so later corruption of one
- * never revives an older list. The layout is in {@code package-info}.
+ * A backup of the two newest memberships, next to the log. Without it, a replica whose latest membership entry is
+ * corrupt would compute quorums from the previous membership (R50). An intact log entry takes precedence. Two
+ * memberships are enough, because only the newest can be uncommitted and therefore truncated.
+ *
+ * <p>The file has two copies of the list, and each save writes both, so that corruption of one never brings back an
+ * older list. The layout is in {@code package-info}.
  */
 final class MembershipFile implements Closeable {
 
@@ -62,7 +64,7 @@ final class MembershipFile implements Closeable {
         return result;
     }
 
-    /** Opens the file, or returns empty if it is missing or both slots are unreadable. */
+    /** Opens the file, or returns empty if it is missing or both copies of its contents are unreadable. */
     static Optional<MembershipFile> open(Disk disk, Path folder) throws IOException {
         Path path = folder.resolve(NAME);
         if (!disk.exists(path)) {
@@ -87,7 +89,9 @@ final class MembershipFile implements Closeable {
                 + " add it again empty.");
     }
 
-    /** Returns whether the file was rebuilt from the log, and therefore has no additional information. */
+    /**
+     * Returns whether the file was rebuilt from the log, in which case it contains no membership that the log lacks.
+     */
     boolean isRebuilt() {
         return rebuilt;
     }
@@ -116,8 +120,8 @@ final class MembershipFile implements Closeable {
     }
 
     /**
-     * Returns the memberships with the snapshot's membership merged in. It overrides any later membership up to the
-     * snapshot's index, because the log may have missing entries.
+     * Returns the memberships with the snapshot's membership merged in. The snapshot's membership replaces any later
+     * one up to the snapshot's index, because the snapshot is authoritative and the local log may have missing entries.
      */
     static List<IndexedMembership> merged(List<IndexedMembership> configs, SnapshotManifest snapshot) {
         if (snapshot.config().isEmpty()) {
@@ -131,7 +135,10 @@ final class MembershipFile implements Closeable {
         return List.copyOf(result);
     }
 
-    /** Verifies both slots and rewrites them if they are corrupt. Returns whether they were rewritten. */
+    /**
+     * Verifies both copies of the memberships in the file, and rewrites them if either is corrupt. Returns whether they
+     * were rewritten.
+     */
     boolean repairIfCorrupt() throws IOException {
         if (file.isAsWritten()) {
             return false;

@@ -31,7 +31,7 @@ public interface RaftLog extends Closeable {
     /** Appends entries that directly follow {@link #lastIndex()} as one batch. They are durable after {@link #sync}. */
     void append(List<LogEntry> entries) throws IOException;
 
-    /** Sets whether the following appends may bypass the page cache. They may until this method is called. */
+    /** Sets whether the following appends may bypass the page cache with direct I/O. By default, they may. */
     void allowDirectIo(boolean allowed);
 
     /** Makes all previous appends and truncations durable. */
@@ -53,13 +53,17 @@ public interface RaftLog extends Closeable {
      */
     void trim(long upToIndex) throws IOException;
 
-    /** Returns the size of the spare files left by trims, which {@link #sizeBytes()} excludes. Thread-safe. */
+    /**
+     * Returns the size of the trimmed segment files that are kept for reuse, which {@link #sizeBytes()} excludes.
+     * Thread-safe.
+     */
     long spareBytes();
 
     /**
-     * Deletes all spare files immediately, before a write has to be rejected for lack of space.
+     * Frees disk space by immediately deleting all trimmed segment files that were kept for reuse. Called before a
+     * write is rejected for lack of space.
      *
-     * @return false if there were none
+     * @return false if there were no such files
      */
     boolean deleteSpares() throws IOException;
 
@@ -93,18 +97,21 @@ public interface RaftLog extends Closeable {
     /** Returns the first index of the segment that contains the index, where a peer should start copying. */
     long segmentStart(long index);
 
-    /** Returns whether {@link #terms()} has the certain term of the index, even if the entry is corrupt. */
+    /**
+     * Returns whether the term that {@link #terms()} gives for the index is reliable. For a corrupt entry, it may be
+     * only a guess.
+     */
     boolean termKnown(long index);
 
     /**
-     * Like {@link #termKnown}, for the entry before the index. If that entry is just before the log, only the first
-     * segment's header has its term.
+     * Returns whether the term of the entry before the index is reliably known. For the entry just before the log, that
+     * term is stored only in the first segment's header.
      */
     boolean isPrevTermKnown(long index);
 
     /**
-     * Returns the ranges of sealed segments to rewrite: those with corrupt entries, oldest first, and then those with a
-     * corrupt redundant copy.
+     * Returns the index ranges of the sealed segments that must be rewritten. Segments with corrupt entries come first,
+     * oldest first. They are followed by segments in which only a header copy or record trailer is corrupt.
      */
     List<IndexRange> patchRanges();
 
@@ -112,8 +119,9 @@ public interface RaftLog extends Closeable {
     List<CorruptRange> damage();
 
     /**
-     * Returns whether the entry is corrupt and nothing proves that it was ever durable locally. It may be a torn write
-     * or later corruption (docs/internals/raft-rules.md, section 9).
+     * Returns whether the entry is corrupt and may be a torn write that never became durable. It could equally have
+     * been corrupted after its fsync, because there is no evidence either way (docs/internals/raft-rules.md, section
+     * 9).
      */
     boolean isDoubtful(long index);
 

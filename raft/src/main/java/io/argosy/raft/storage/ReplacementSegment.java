@@ -18,7 +18,10 @@ public final class ReplacementSegment implements Closeable {
 
     static final String FOLDER = "patch";
 
-    /** The maximum unsynced bytes, so that a large patch does not delay the log writer's fsyncs. */
+    /**
+     * The number of written bytes after which the replacement segment is fsynced, so that one large fsync does not
+     * delay those of the log writer.
+     */
     private static final long FORCE_BYTES = 4 << 20;
 
     private final Disk disk;
@@ -64,7 +67,10 @@ public final class ReplacementSegment implements Closeable {
         return range;
     }
 
-    /** Returns the next index to add, which is just after the range once the patch is complete. */
+    /**
+     * Returns the index of the next entry to add. Once the replacement segment is complete, this is the index just
+     * after its range.
+     */
     public long nextIndex() {
         return aside.lastIndex() + 1;
     }
@@ -87,7 +93,7 @@ public final class ReplacementSegment implements Closeable {
         }
     }
 
-    /** Finishes the patch and fsyncs it. */
+    /** Finishes the replacement segment and fsyncs it. */
     public void seal() throws IOException {
         aside.seal();
     }

@@ -68,9 +68,9 @@ public interface ReplicaStore extends Closeable {
     }
 
     /**
-     * Returns the snapshot that was published but not fully installed before the last shutdown. The log is already
-     * adjusted. The caller must first restore the state machine from {@link #snapshotDirectory()}, and then call
-     * {@link #discardSnapshot()}.
+     * Returns the downloaded snapshot whose installation was interrupted by the last shutdown, if any. The log is
+     * already adjusted to it. The caller must first restore the state machine from {@link #snapshotDirectory()}, and
+     * then call {@link #discardSnapshot()}.
      */
     Optional<SnapshotManifest> publishedSnapshot();
 
@@ -81,15 +81,15 @@ public interface ReplicaStore extends Closeable {
     IncomingSnapshot receiveSnapshot(SnapshotManifest manifest) throws IOException;
 
     /**
-     * Deletes the log and restarts it after the published snapshot. Writer thread only; durable on return. Each startup
-     * repeats this until {@link #discardSnapshot()} is called.
+     * Deletes the log and starts an empty log after the snapshot being installed. Writer thread only; durable on
+     * return. Each startup repeats this until {@link #discardSnapshot()} is called.
      */
     void resetLog(SnapshotManifest snapshot) throws IOException;
 
     /**
-     * Keeps the log, and adopts the published snapshot's membership up to its index, even if the log has missing
-     * entries. Writer thread only; durable on return. Each startup repeats this until {@link #discardSnapshot()} is
-     * called.
+     * Keeps the log during a snapshot installation, and records the snapshot's membership as the one in effect at the
+     * snapshot's index. That membership applies even if the log has missing entries. Writer thread only; durable on
+     * return. Each startup repeats this until {@link #discardSnapshot()} is called.
      */
     void keepLog(SnapshotManifest snapshot) throws IOException;
 
@@ -105,21 +105,25 @@ public interface ReplicaStore extends Closeable {
     ReplacementSegment beginPatch(IndexRange range, long prevTerm) throws IOException;
 
     /**
-     * Moves a sealed patch into the log. Writer thread only; durable on return.
+     * Moves a finished replacement segment into the log. Writer thread only; durable on return.
      *
-     * @return false if the patch is unusable, because the log has changed or the patch does not fit
+     * @return false if the segment is unusable, because the log has changed or the segment does not match the adjacent
+     *     entries
      */
     boolean insert(ReplacementSegment patch) throws IOException;
 
-    /** Rolls to a new segment if the active one is corrupt, so that it can be patched. Writer thread only. */
+    /**
+     * Rolls to a new segment if the active one is corrupt, because only a sealed segment can be replaced by a repaired
+     * copy. Writer thread only.
+     */
     void sealDamaged() throws IOException;
 
     /** Starts verifying all stored segments. Only one check can be in progress, on a single thread. */
     LogVerifier beginCheck();
 
     /**
-     * Verifies the identity, hard state, tail mark and membership files, and rewrites corrupt ones from memory. Writer
-     * thread only.
+     * Verifies the metadata files (identity, term and vote, durable end of the log, and memberships), and rewrites
+     * corrupt ones from memory. Writer thread only.
      *
      * @param indexes the {@link LogVerifier#badIndexes()}, which are also rewritten
      * @return the names of the rewritten files

@@ -4,9 +4,10 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /**
- * A sparse index from log index to file position in one segment, with a point about every {@link #POINT_BYTES}. A point
- * refers to an entry or a record header. The entries after it are consecutive up to the next <em>break</em>, which is
- * an index that does not directly follow its predecessor in the file, because of a truncation or corruption.
+ * A sparse index from log index to file position in one segment. It has a <em>point</em>, the position of one entry or
+ * record header, about every {@link #POINT_BYTES}. A reader scans forward from a point, but only up to the next
+ * <em>break</em>. A break is a log index whose entry does not directly follow the previous entry in the file, because
+ * of a truncation or corruption.
  *
  * <p>The methods are synchronized. The writer adds a point only every few hundred entries, so a queue would not be
  * cheaper.
@@ -21,10 +22,11 @@ final class SegmentIndex {
     private long[] breaks = new long[0];
 
     /**
-     * The result of a lookup: the index and position at which to start reading, and the index before which to stop.
+     * The result of a lookup: the log index and file position at which to start reading, and the log index before which
+     * to stop.
      *
-     * @param nextIndex the index of the next point
-     * @param nextPosition the position of the next point, before which the requested entry ends
+     * @param nextIndex the next log index that the sparse index lists
+     * @param nextPosition the file position of {@code nextIndex}, before which the requested entry ends
      */
     record ReadPosition(long index, long position, long endIndex, long nextIndex, long nextPosition) {}
 
@@ -41,14 +43,20 @@ final class SegmentIndex {
         positions[count++] = position;
     }
 
-    /** Adds a point unless the previous point is less than {@link #POINT_BYTES} away. */
+    /**
+     * Adds the entry's file position to the sparse index, unless the last indexed position is less than
+     * {@link #POINT_BYTES} away.
+     */
     synchronized void offer(long index, long position) {
         if (count == 0 || position - positions[count - 1] >= POINT_BYTES) {
             add(index, position);
         }
     }
 
-    /** Records a break: the index is at the given position, regardless of the preceding bytes. */
+    /**
+     * Records the file position of an entry that does not directly follow the previous entry, because of a truncation
+     * or corruption. Readers cannot find such an entry by scanning forward.
+     */
     synchronized void breakAt(long index, long position) {
         if (breaks.length == 0 || breaks[breaks.length - 1] < index) {
             breaks = Arrays.copyOf(breaks, breaks.length + 1);
@@ -57,7 +65,10 @@ final class SegmentIndex {
         add(index, position);
     }
 
-    /** Removes the points at and after the index. The next entry will be written at the given position. */
+    /**
+     * Removes the indexed positions at and after the log index, because of a truncation. The next entry will be written
+     * at the given position.
+     */
     synchronized void truncateFrom(long index, long nextPosition) {
         while (count > 0 && indexes[count - 1] >= index) {
             count--;
@@ -70,7 +81,10 @@ final class SegmentIndex {
         breakAt(index, nextPosition);
     }
 
-    /** Merges the breaks, with their positions, that a scan of the same segment found. */
+    /**
+     * Adds the discontinuities that a scan of the same segment found: the positions of entries that do not directly
+     * follow the previous entry in the file.
+     */
     void mergeBreaks(SegmentIndex scanned) {
         long[][] found = scanned.copy();
         for (long index : found[2]) {
@@ -118,7 +132,10 @@ final class SegmentIndex {
         return new long[][] {Arrays.copyOf(indexes, count), Arrays.copyOf(positions, count), breaks.clone()};
     }
 
-    /** Reads points, then the number of breaks and the breaks, as {@link SegmentIndexFile} wrote them. */
+    /**
+     * Decodes a sparse index as {@link SegmentIndexFile} wrote it: the given number of indexed positions, then a count
+     * and a list of the entries that do not directly follow their predecessor.
+     */
     static SegmentIndex read(ByteBuffer in, int points) {
         SegmentIndex result = new SegmentIndex();
         for (int i = 0; i < points; i++) {

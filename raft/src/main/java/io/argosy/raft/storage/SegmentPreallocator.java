@@ -22,9 +22,15 @@ final class SegmentPreallocator implements Closeable {
     private static final int LEAD_CHUNKS = 4;
     /** How far ahead of the write position the file is preallocated, in chunks. */
     private static final int AHEAD_CHUNKS = 32;
-    /** The bytes written between two steps above which the writer counts as fast; this equals 10 MiB/s. */
+    /**
+     * The bytes written between two preallocation steps above which preallocation pauses, because it does not help a
+     * fast writer. This equals 10 MiB/s.
+     */
     private static final int FAST_BYTES = 1 << 20;
-    /** The number of slow steps after which preallocation resumes; half a second. */
+    /**
+     * The number of preallocation steps, half a second in total, for which the write rate must stay low before
+     * preallocation resumes.
+     */
     private static final int REST_STEPS = 5;
     /** The free space below which preallocation stops, so that the remaining space is left for entries. */
     private static final long USABLE_BYTES_MIN = 512L << 20;
@@ -61,8 +67,9 @@ final class SegmentPreallocator implements Closeable {
     }
 
     /**
-     * Runs a direct write while no zeros are written. The page cache may keep neighbouring pages in one unit, and the
-     * kernel reports an I/O error if it cannot drop such a unit after a direct write because it became dirty.
+     * Runs a direct I/O write while no zeros are being written, because doing both at once can cause an I/O error. The
+     * page cache may manage adjacent pages as one unit. After a direct write, the kernel must drop that unit, and it
+     * reports an error if the zeros have made the unit dirty.
      */
     synchronized void writeDirect(Disk.DiskFile writersFile, ByteBuffer blocks, long position) throws IOException {
         awaitClaim(Long.MAX_VALUE);

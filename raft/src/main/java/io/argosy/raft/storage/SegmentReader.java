@@ -19,7 +19,10 @@ final class SegmentReader {
     /** Entries up to this far apart are fetched with a single read. */
     private static final long GAP_BYTES_MAX = 64 << 10;
 
-    /** The distance between index points above which entry headers are scanned to locate an entry exactly. */
+    /**
+     * If two positions in the sparse index are further apart than this, the entry headers between them are scanned to
+     * locate an entry exactly.
+     */
     private static final long COARSE_BYTES = 4L * SegmentIndex.POINT_BYTES;
 
     private static final int WINDOW_BYTES = 16 << 10;
@@ -45,7 +48,7 @@ final class SegmentReader {
 
     /** Reads consecutive entries into one shared buffer. Returns an empty list if the first entry is corrupt. */
     List<LogEntry> read(long fromIndex, int bytesMax, List<CorruptRange> damage) throws IOException {
-        // Read the bounds before the sparse index, which may already be ahead of them.
+        // Read the segment's end before its sparse index, which the writer may already have extended beyond that end.
         long lastIndex = segment.lastIndex;
         long end = segment.endPosition;
         SegmentIndex.ReadPosition place = segment.index.locate(fromIndex);
@@ -107,10 +110,10 @@ final class SegmentReader {
      */
     List<LogEntry> read(long[] indexes, int from, int to, ByteBuffer room, List<CorruptRange> damage)
             throws IOException {
-        // Read the bounds before the sparse index, which may already be ahead of them.
+        // Read the segment's end before its sparse index, which the writer may already have extended beyond that end.
         long lastIndex = segment.lastIndex;
         long end = segment.endPosition;
-        // Direct reads of the active segment would block the writer.
+        // Use direct I/O only for sealed segments, because a direct read of the active segment would block the writer.
         Disk.PositionalReader source = active ? segment.file() : segment.file()::readOnce;
         List<LogEntry> result = new ArrayList<>(Math.min(to - from, 64));
         int next = from;
@@ -138,7 +141,8 @@ final class SegmentReader {
                 if (!result.isEmpty()) {
                     break;
                 }
-                // The next index point is beyond the buffer, so return only the entries that fit completely.
+                // The range up to the next indexed position is larger than the buffer. Fill the buffer, and return only
+                // the entries that fit completely.
                 groupEnd = place.position() + room.remaining();
                 while (groupTo < to && indexes[groupTo] < endIndex) {
                     groupTo++;
@@ -159,8 +163,9 @@ final class SegmentReader {
     }
 
     /**
-     * Locates an entry exactly by skipping from header to header, if the index points are far apart. After a restart,
-     * the sparse index may have only the positions of records, not of their entries.
+     * Finds an entry's exact file position by skipping from header to header, if the positions in the sparse index are
+     * far apart. That can happen after a restart, when the index may list only the start of each record and none of its
+     * entries.
      */
     private SegmentIndex.ReadPosition near(SegmentIndex.ReadPosition place, long index, long end) throws IOException {
         long stop = Math.min(end, place.nextPosition());
@@ -196,7 +201,7 @@ final class SegmentReader {
                 break;
             }
         }
-        return place; // The scan failed. A full read from the index point will identify the problem.
+        return place; // The header scan failed. A full read from the indexed position will identify the problem.
     }
 
     /** Adds the requested entries from the buffer, stopping at the first incomplete or corrupt entry. */

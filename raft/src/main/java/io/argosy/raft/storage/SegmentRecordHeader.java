@@ -80,8 +80,9 @@ record SegmentRecordHeader(
     }
 
     /**
-     * A summary of the truncations in a segment. Entries from the lowest truncated index on may be stored twice, so a
-     * reader that has not seen all truncations must not trust them.
+     * A summary of the truncation records in a segment. After a truncation, the file may contain both an obsolete and a
+     * current entry for the same index. A reader that has not seen all truncation records must therefore distrust the
+     * entries from {@code lowestIndex} on.
      *
      * @param count the number of truncations, or -1 if it is unknown
      */
@@ -165,7 +166,10 @@ record SegmentRecordHeader(
                 in.getInt(at + HEAD_BYTES - 4)));
     }
 
-    /** The trailer at the end of a record. {@code headCrc} is the checksum to which the next record chains. */
+    /**
+     * The trailer at the end of a record. {@code headCrc} repeats the checksum of the record's header, which the next
+     * record also stores to link the two.
+     */
     record RecordTrailer(int unpaddedBytes, long lastIndex, long term, int headCrc) {
 
         int recordBytes() {

@@ -27,10 +27,16 @@ final class SegmentRecordWriter {
     private final Checksums checksums = new Checksums();
     private ByteBuffer memory = ByteBuffer.allocateDirect(STAGING_BYTES_MIN);
 
-    /** A part of {@link #memory}. For a direct append, its address and {@link #position} are equal modulo a block. */
+    /**
+     * The buffer in which records are assembled before they are written; a slice of {@link #memory}. Direct I/O needs
+     * aligned memory, so for a direct append the slice starts at the same offset within a block as the file
+     * {@link #position}.
+     */
     private ByteBuffer staging = memory;
 
-    /** Present if the current append bypasses the page cache. */
+    /**
+     * The block size to which direct I/O must be aligned, or empty if the current append goes through the page cache.
+     */
     private OptionalInt directBlockBytes = OptionalInt.empty();
 
     private boolean directIoAllowed = true;
@@ -215,7 +221,8 @@ final class SegmentRecordWriter {
             }
             position += bytes;
         }
-        // Twice the limit, because a buffer of the limit has some bytes more for its alignment.
+        // Shrink the buffer after an oversized record. The threshold is twice the normal maximum, because a buffer of
+        // the normal maximum has some extra bytes for alignment.
         if (memory.capacity() > 2 * STAGING_BYTES_MAX) {
             memory = ByteBuffer.allocateDirect(STAGING_BYTES_MAX);
         }
@@ -270,7 +277,10 @@ final class SegmentRecordWriter {
         segment.endPosition = position;
     }
 
-    /** The sparse index points of an append, buffered until the whole append is written. */
+    /**
+     * The entry positions that an append will add to the segment's sparse index. They are buffered until the whole
+     * append is written.
+     */
     private static final class PendingIndexPoints {
         private long[] indexes = new long[64];
         private long[] positions = new long[64];

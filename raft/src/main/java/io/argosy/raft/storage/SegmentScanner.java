@@ -52,7 +52,10 @@ final class SegmentScanner {
     final List<CorruptRange> damage = new ArrayList<>();
     /** The corrupt ranges whose term is known for certain from the record's header or trailer. */
     final List<CorruptRange> termsKnown = new ArrayList<>();
-    /** The corrupt ranges that are not proven to have been durable. They may still have been acknowledged. */
+    /**
+     * The corrupt ranges that may be torn writes, because there is no evidence that they were fsynced. They are kept,
+     * because this replica may nevertheless have acknowledged them.
+     */
     final List<CorruptRange> doubtful = new ArrayList<>();
 
     private long position = SegmentHeader.BYTES;
@@ -120,12 +123,18 @@ final class SegmentScanner {
         return cuts;
     }
 
-    /** Returns whether the last record is a truncation. Later segments that do not chain to it are obsolete. */
+    /**
+     * Returns whether the last record is a truncation. If so, later segments that were created before that truncation
+     * are obsolete.
+     */
     boolean endsWithTruncation() {
         return endsWithTruncation;
     }
 
-    /** Returns the last index of the once-durable entries that are missing after {@link #lastIndex()}, or 0. */
+    /**
+     * Returns the last index of the entries after {@link #lastIndex()} that were once durable and are now missing, or 0
+     * if there are none.
+     */
     long lostTo() {
         return lostTo;
     }
@@ -182,7 +191,7 @@ final class SegmentScanner {
     private boolean truncate(SegmentRecordHeader batch) {
         applyLostTruncations(batch.cuts(), 1);
         cuts = batch.cuts();
-        // Entries before the truncation point may already have been lost.
+        // If the scan has not reached the truncation index, the entries in between are missing. Report them as corrupt.
         damaged(batch.firstIndex() - 1, "lost before the truncation at position " + position);
         nextIndex = Math.max(nextIndex, batch.firstIndex());
         forgetFrom(batch.firstIndex(), position + batch.recordBytes());
@@ -250,14 +259,16 @@ final class SegmentScanner {
             damage.addAll(bad);
             termsKnown.addAll(bad);
         }
-        // Index the record only now that it is known not to be torn, because other entries would overwrite it.
+        // Add the record to the sparse index only now that it is known not to be a torn write, because new entries
+        // overwrite a torn write.
         place(batch, frames);
         configs.addAll(found);
         term(batch.firstIndex(), batch.term());
         passed(batch);
         trailerLost |= bad.isEmpty() && !trailer;
         if (!followed || !trailer) {
-            // A reader that starts at an earlier position could not find the next record without this break.
+            // Index the next record's position explicitly, because a reader cannot scan forward across this damaged
+            // record.
             index.breakAt(nextIndex, position);
         }
         return true;
@@ -382,7 +393,7 @@ final class SegmentScanner {
         return false;
     }
 
-    /** Discards the entries that a corrupt or lost truncation record may have invalidated. */
+    /** Discards the entries that an unreadable truncation record may have removed from the log. */
     private void applyLostTruncations(SegmentRecordHeader.TruncationSummary known, int seenNext) {
         if (known.count() - seenNext > cuts.count() && known.lowestIndex() < nextIndex) {
             forgetFrom(Math.max(known.lowestIndex(), header.firstIndex()), position);
@@ -403,9 +414,9 @@ final class SegmentScanner {
             long syncedTo) {}
 
     /**
-     * Searches for record headers and trailers after a position. Their checksums are seeded with the epoch and
-     * position, so a match was written as a record at exactly that position. Old records in a reused file that match by
-     * chance are excluded, because their indexes precede this segment.
+     * Searches the file after a position for intact record headers and trailers. Their checksums include the segment's
+     * random epoch and their file position, so a match was written as a record at exactly that position. An old record
+     * in a reused file may still match by chance; it is ignored because its indexes precede this segment.
      */
     private SearchResult searchAfter(long from) throws IOException {
         Optional<SegmentRecordHeader.RecordTrailer> own = Optional.empty();

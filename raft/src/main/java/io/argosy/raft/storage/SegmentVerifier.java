@@ -25,13 +25,15 @@ final class SegmentVerifier implements Closeable {
      */
     SegmentVerifier(LogSegment acquired) {
         this.segment = acquired;
-        // Read the truncations before the end position, so that any truncation in between is detected later.
+        // Read the segment's truncation count before its end position, so that a concurrent truncation is detected when
+        // the check ends.
         this.cutsBefore = acquired.cuts;
         this.scan = scanOf(acquired);
     }
 
     static SegmentScanner scanOf(LogSegment segment) {
-        // Read the index first: the writer updates the end position last, so it covers all entries up to this index.
+        // Read the last index before the end position. The end position then covers all entries up to that index, even
+        // while the writer appends.
         long last = segment.lastIndex;
         long end = segment.endPosition;
         return new SegmentScanner(

@@ -28,8 +28,9 @@ import org.slf4j.LoggerFactory;
  * torn tail is cut off before the next write. A reader that races with a truncation sees {@link #truncations} change,
  * and retries.
  *
- * <p>A file is deleted only after the tail mark, or a truncation record in an older segment, has made its removal
- * durable. A missing file therefore means corruption, and an unexpected file can be deleted.
+ * <p>A file is deleted only after its removal is durably recorded, either in the checkpoint of the log's range
+ * ({@link LogTailMark}) or by a truncation record in an older segment. A missing file therefore means corruption, and
+ * an unexpected file can be deleted.
  */
 final class SegmentedLog implements RaftLog {
 
@@ -57,7 +58,7 @@ final class SegmentedLog implements RaftLog {
     private volatile long lastIndex;
     private volatile long truncations;
     private volatile SegmentPreallocator zeroAhead;
-    /** The current tail mark. The file on disk may be older. */
+    /** The latest checkpoint of how far the log is durable. The copy on disk may be older. */
     private volatile LogTailMark mark;
 
     private volatile boolean markSaved;
@@ -371,16 +372,23 @@ final class SegmentedLog implements RaftLog {
         onSynced = listener;
     }
 
-    /** Makes the tail mark durable. The lock is needed because both the background thread and the writer call this. */
+    /**
+     * Saves and fsyncs the checkpoint of how far the log is durable. The lock is needed because both the background
+     * thread and the writer call this.
+     */
     void saveMark() throws IOException {
         synchronized (tail) {
-            // Set the flag before reading the mark, so that a concurrent sync clears it again.
+            // Set the flag before reading the checkpoint, so that a concurrent log fsync clears the flag and causes
+            // another save.
             markSaved = true;
             tail.save(mark.encode());
         }
     }
 
-    /** Like {@link #saveMark}, but writes both slots, so that corruption cannot revive a mark for truncated entries. */
+    /**
+     * Saves the checkpoint of how far the log is durable, like {@link #saveMark}, but overwrites both copies in the
+     * file. Corruption of one copy then cannot bring back a checkpoint that covers truncated entries.
+     */
     private void fillMark() throws IOException {
         synchronized (tail) {
             markSaved = true;
@@ -388,14 +396,14 @@ final class SegmentedLog implements RaftLog {
         }
     }
 
-    /** Returns whether the tail mark on disk covers the last sync. */
+    /** Returns whether the checkpoint on disk of how far the log is durable includes the last fsync. */
     boolean markSaved() {
         return markSaved;
     }
 
     /**
-     * Runs one step of preallocating space and deleting surplus spare files. Returns false if there is nothing to do.
-     * Called by a single background thread.
+     * Runs one step of preallocating space and of deleting trimmed segment files that are not needed for reuse. Returns
+     * false if there is nothing to do. Called by a single background thread.
      */
     boolean prepareSpace() throws IOException {
         long usableBytes = disk.usableBytes(folder);
@@ -473,7 +481,8 @@ final class SegmentedLog implements RaftLog {
 
     private void saveIndex(LogSegment segment) throws IOException {
         if (losses.hasDamage(segment)) {
-            // Without an index file, the next startup scans the segment and finds the corruption again.
+            // Write no index file for a corrupt segment, so that the next startup scans it and finds the corruption
+            // again.
             return;
         }
         LogRecovery.saveIndex(disk, folder, segment, terms, configs);
@@ -549,7 +558,8 @@ final class SegmentedLog implements RaftLog {
             writer.resume();
         }
         countTruncation();
-        // Save the tail mark before deleting files, so that it never refers to a missing segment.
+        // Save the checkpoint of the log's durable end before deleting files, so that it never refers to a missing
+        // segment.
         mark = currentMark();
         fillMark();
         deleteFromTheEnd(segment.firstIndex() + 1);
@@ -559,18 +569,19 @@ final class SegmentedLog implements RaftLog {
     }
 
     /**
-     * Returns whether recovery can tell from the truncation record that the next segment is obsolete. It cannot if a
-     * segment between them is lost. The later files are then deleted first, and count as corruption until the tail mark
-     * is saved, as in {@link #restartAt}.
+     * Returns whether {@code next} directly follows {@code segment}, with no missing segment between them. Only then
+     * does a truncation record in {@code segment} tell recovery that {@code next} is obsolete. Otherwise the later
+     * files are deleted first, and a crash before the log's new end is saved reports them as corrupt, as in
+     * {@link #restartAt}.
      */
     private static boolean isNextLinked(LogSegment segment, LogSegment next) {
         return next.header.before().epoch() == segment.header.epoch() || next.firstIndex() == segment.lastIndex + 1;
     }
 
     /**
-     * Truncates the log when the segment that would record the truncation is lost, so that all readable segments are
-     * after the index. The log continues in a new segment. A crash before the tail mark is saved leaves the log at its
-     * old length, with the deleted entries reported as corrupt.
+     * Truncates the log when the segment that should get the truncation record is missing, so that all readable
+     * segments start after the index. The log continues in a new segment. After a crash before the log's new end is
+     * saved, the log has its old length and the deleted entries are reported as corrupt.
      */
     private void restartAt(long index, long prevTerm) throws IOException {
         List<LogSegment> all = segments;
@@ -696,14 +707,14 @@ final class SegmentedLog implements RaftLog {
         LogRepairPlanner repair = repair();
         int dropped = -1;
         for (int i = 0; i < all.size() && all.get(i).firstIndex() - 1 <= upToIndex; i++) {
-            // The first segment's header must have the correct previous term and membership. A segment with a wrong
-            // header cannot become the first until it is rewritten.
+            // Trim only up to a segment with a reliable header, because the first segment's header is the only source
+            // of the term and membership before the log. A segment with a wrong header must be rewritten first.
             Optional<LogSegment> inFront = i == 0 ? Optional.empty() : Optional.of(all.get(i - 1));
             if (!repair.hasWrongHeader(all.get(i)) && !repair.mayHaveWrongHeader(inFront, all.get(i))) {
                 dropped = i;
             }
         }
-        // There may be lost segments before the first readable one.
+        // Compare with the log's first index, because missing segments may precede the first readable one.
         if (dropped < 0 || all.get(dropped).firstIndex() <= firstIndex) {
             return;
         }
@@ -750,8 +761,8 @@ final class SegmentedLog implements RaftLog {
     }
 
     /**
-     * Deletes all entries and restarts the log after a snapshot's index. This is not atomic, but the published snapshot
-     * causes it to be repeated after a crash.
+     * Deletes all entries and restarts the log after a snapshot's index. This is not atomic, but after a crash the next
+     * startup finds the snapshot and repeats the reset.
      */
     void resetAfter(long index, long term, Optional<IndexedMembership> config) throws IOException {
         requireSound();
@@ -842,7 +853,10 @@ final class SegmentedLog implements RaftLog {
         return LogRecovery.configBefore(index, configs);
     }
 
-    /** Rolls to a new segment if the active one is corrupt, because it cannot be patched. Writer thread only. */
+    /**
+     * Rolls to a new segment if the active one is corrupt, because only a sealed segment can be replaced by a repaired
+     * copy. Writer thread only.
+     */
     void sealDamaged() throws IOException {
         requireSound();
         LogSegment active = active();
@@ -864,7 +878,7 @@ final class SegmentedLog implements RaftLog {
         return ReplacementSegment.begin(files(), range, prevTerm, configBefore(range.from()), truncations);
     }
 
-    /** Finishes the temporary log of a patch, whose file then no longer changes. */
+    /** Finishes the temporary log in which a replacement segment was built. Its file does not change afterwards. */
     void seal() throws IOException {
         sync();
         zeroAhead.close();
@@ -873,9 +887,9 @@ final class SegmentedLog implements RaftLog {
     }
 
     /**
-     * Moves a patch into the log. Writer thread only; durable on return.
+     * Moves a replacement segment into the log. Writer thread only; durable on return.
      *
-     * @return false if the log has changed or the patch does not match the adjacent entries
+     * @return false if the log has changed or the segment does not match the adjacent entries
      */
     boolean insert(ReplacementSegment patch) throws IOException {
         requireSound();
@@ -886,7 +900,8 @@ final class SegmentedLog implements RaftLog {
         boolean fits = prepends
                 || (noTruncationSince(patch.truncationsBefore())
                         && patchRanges().contains(patch.range()));
-        // If the next entry's term is lost, it is only known to be at least the patch's last term.
+        // If the term of the entry after the replacement segment is unknown, assume at least the segment's last term,
+        // because terms never decrease.
         long termBehind = termKnown(to + 1) ? termAt(to + 1) : Math.max(termAt(to + 1), made.lastTerm());
         if (!fits || !repair().termsFit(made.terms, from, to) || made.lastIndex != to) {
             return false;
@@ -1072,7 +1087,10 @@ final class SegmentedLog implements RaftLog {
         return (before & 1) == 0 && before == truncations;
     }
 
-    /** Records a reader's finding, unless a truncation ran during the read. No truncation can start meanwhile. */
+    /**
+     * Runs the action that records corruption found by a read, unless a truncation during the read may have invalidated
+     * the finding. No truncation can start while the action runs.
+     */
     private synchronized boolean unlessTruncatedSince(long before, Runnable conclusion) {
         if (!noTruncationSince(before)) {
             return false;
@@ -1126,7 +1144,7 @@ final class SegmentedLog implements RaftLog {
         List<CorruptRange> found = SegmentVerifier.found(segment, scan);
         boolean spareLost = !check.isRedundancyIntact();
         boolean believed;
-        // Like unlessTruncatedSince, but a check takes long, so only truncations of this segment invalidate it.
+        // Ignore truncations of other segments, unlike unlessTruncatedSince(), because verifying a segment takes long.
         synchronized (this) {
             if (!segments.contains(segment)) {
                 return true; // The segment was dropped or replaced, so the findings are obsolete.
@@ -1168,7 +1186,10 @@ final class SegmentedLog implements RaftLog {
         return renewed;
     }
 
-    /** Verifies both slots of the tail mark and rewrites them if necessary. Returns whether they were rewritten. */
+    /**
+     * Verifies both copies of the checkpoint of how far the log is durable, and rewrites them if necessary. Returns
+     * whether they were rewritten.
+     */
     boolean repairMark() throws IOException {
         synchronized (tail) {
             if (tail.isAsWritten()) {
@@ -1180,7 +1201,8 @@ final class SegmentedLog implements RaftLog {
     }
 
     /**
-     * Verifies both slots of the membership file and rewrites them if necessary. Returns whether they were rewritten.
+     * Verifies both copies in the membership backup file, and rewrites them if necessary. Returns whether they were
+     * rewritten.
      */
     boolean repairMemberships() throws IOException {
         return memberships.repairIfCorrupt();

@@ -21,9 +21,9 @@ final class SpareSegmentPool {
     static final String SUFFIX = ".spare";
 
     /**
-     * The minimum pool limit. Above it, the pool keeps one file per live segment, because a small, busy log trims up to
-     * half of its segments at once and needs as many before the next trim. A smaller pool would delete reusable files
-     * while new segments grow from empty files.
+     * The pool may keep this many files, or one file per live segment if that is more. A small, busy log needs that
+     * many, because it trims up to half of its segments at a time and creates as many before the next trim. A smaller
+     * pool would delete files that could have been reused.
      */
     private static final int FILES_MIN = 2;
 
@@ -82,12 +82,13 @@ final class SpareSegmentPool {
     }
 
     /**
-     * Shrinks one surplus file by one step. All spare files are surplus while the disk is low on space.
+     * Gradually deletes a file that the pool does not need, by shrinking it one step. While the disk is low on space,
+     * the pool keeps no files.
      *
      * @param segments the number of segments in the log
      * @param logBytes the size of the log
      * @param usableBytes the free space on the disk
-     * @return false if there is no surplus file
+     * @return false if there is no file to delete
      */
     synchronized boolean cutSurplus(int segments, long logBytes, long usableBytes) throws IOException {
         boolean scarce = usableBytes < Math.max(logBytes / 4, segmentBytes);

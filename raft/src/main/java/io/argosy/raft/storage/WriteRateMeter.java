@@ -12,7 +12,10 @@ public final class WriteRateMeter {
     static final long WINDOW_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
     static final long HIGH_BYTES = 16 << 20;
 
-    /** The rate counts as high for this long after the last full window, so that a short stall changes nothing. */
+    /**
+     * How long the write rate still counts as high after it last reached the threshold, so that a short stall does not
+     * switch off direct I/O.
+     */
     static final long HOLD_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final LongSupplier nanoClock;

@@ -9,10 +9,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Detects a duplicate process that runs on a copy of a peer's store. Each process has a random incarnation ID, which
- * both ends of a stream exchange; older versions send 0. The real peer is the process at the peer's address. A
- * duplicate is rejected, because it could vote a second time and mistake the real peer's responses for its own.
- * Thread-safe.
+ * Detects a second process that runs on a copy of a peer's data directory. Such a duplicate is rejected, because it
+ * could vote a second time and mistake the real peer's responses for its own. Each process has a random incarnation ID,
+ * which both ends of a stream exchange; older versions send 0. The real peer is the process that listens at the peer's
+ * address. Thread-safe.
  */
 final class DuplicatePeerDetector {
 
@@ -44,7 +44,10 @@ final class DuplicatePeerDetector {
         return own;
     }
 
-    /** Records the incarnation ID at the peer's address when a stream opens. An older version echoes our own ID. */
+    /**
+     * Records the incarnation ID (a random ID per process) that the peer reported when a stream to its address opened.
+     * A peer of an older version echoes this process's ID instead.
+     */
     void reached(ReplicaId peer, PeerStreamKind kind, long incarnation) {
         rejectedBy.remove(peer);
         if (incarnation != 0 && incarnation != own) {
@@ -57,8 +60,9 @@ final class DuplicatePeerDetector {
     }
 
     /**
-     * Returns whether the open streams to the peer's address lead to a different incarnation, which means that the peer
-     * has restarted or is duplicated.
+     * Returns whether the process that listens at the peer's address has a different incarnation ID (a random ID per
+     * process) than the given one. If so, the peer has restarted, or a second process runs on a copy of its data
+     * directory.
      */
     boolean isElsewhere(ReplicaId peer, long incarnation) {
         boolean answers = false;

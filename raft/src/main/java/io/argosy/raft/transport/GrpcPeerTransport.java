@@ -254,7 +254,10 @@ public final class GrpcPeerTransport implements PeerTransport {
         byKind.values().forEach(link -> schedule(link::dial, 0));
     }
 
-    /** Closes the streams to the peers that are still removed. A truncation may have reverted a removal. */
+    /**
+     * Closes the streams to removed replicas. A replica is skipped if it is a member again, because a log truncation
+     * has reverted its removal.
+     */
     private void disconnect(List<ReplicaId> gone) {
         List<OutboundPeerStream> ended = new ArrayList<>();
         synchronized (this) {
@@ -369,8 +372,8 @@ public final class GrpcPeerTransport implements PeerTransport {
     }
 
     /**
-     * Closes the peer's inbound streams that come from a process other than the one at its address: a previous process,
-     * or one with a copy of its store.
+     * Closes the inbound streams that claim to be from the peer but do not come from the process at its address. They
+     * come from an earlier process, or from one that runs on a copy of the peer's data directory.
      */
     private void endStreamsOfOthers(ReplicaId peer) {
         for (PeerStreamKind kind : PeerStreamKind.values()) {
@@ -589,7 +592,8 @@ public final class GrpcPeerTransport implements PeerTransport {
             if (kind == PeerStreamKind.APPEND) {
                 toTell.peerReset(peer, session);
             } else {
-                sampleClock(peer); // This replica may be elected before the next periodic clock check.
+                // Sample now, because this replica may become the leader before the next periodic clock check.
+                sampleClock(peer);
             }
         }
 
@@ -774,7 +778,8 @@ public final class GrpcPeerTransport implements PeerTransport {
             StreamOpen open = frame.getOpen();
             Optional<Status> refusal = rejection(open);
             if (refusal.isPresent()) {
-                // Log only once this store has a group. Before that, every peer's first stream is rejected here.
+                // Log the rejection only if this replica belongs to a group. Until it does, rejecting each peer's first
+                // stream is normal.
                 if (membership.isPresent()) {
                     authenticator.logRejection(
                             PeerAuthenticator.REMOTE_ADDRESS.get(),
@@ -790,8 +795,8 @@ public final class GrpcPeerTransport implements PeerTransport {
             } else if (incarnations.isCopy(sender, incarnation)) {
                 rejectCopy(sender, open);
             } else {
-                // The peer has restarted or is duplicated. Checking asynchronously is safe, because it waits for the
-                // response.
+                // The peer has restarted or is a duplicate process, so ask the process at its address. The check can be
+                // asynchronous, because the sender waits until its stream is accepted.
                 var unused = incarnationAt(sender).whenComplete((there, failure) -> {
                     if (failure == null && there != 0 && there != incarnation) {
                         rejectCopy(sender, open);

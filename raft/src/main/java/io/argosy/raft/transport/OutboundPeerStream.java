@@ -142,7 +142,10 @@ final class OutboundPeerStream {
         attempt.ifPresent(a -> a.send(message));
     }
 
-    /** Returns the channel of the open stream, for requests that are as small as the stream's messages. */
+    /**
+     * Returns the channel of the open stream, so that other RPCs can share it. They must be as small as the stream's
+     * own messages.
+     */
     Optional<ManagedChannel> connection() {
         Optional<ConnectionAttempt> attempt;
         synchronized (this) {

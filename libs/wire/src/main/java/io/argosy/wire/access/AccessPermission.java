@@ -68,7 +68,7 @@ public record AccessPermission(Action action, Resource resource, String name, bo
      */
     public static AccessPermission to(Action action, Resource resource, String name) {
         if (resource == Resource.TOPIC && ResourceNames.isRetryTopic(name)) {
-            // The group's consumers also write to its retry topic.
+            // Consumers publish to their group's retry topic, so permission to subscribe as the group also allows that.
             return new AccessPermission(
                     action == Action.PUBLISH ? Action.SUBSCRIBE : action,
                     Resource.GROUP,

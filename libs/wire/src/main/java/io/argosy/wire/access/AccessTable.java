@@ -127,8 +127,8 @@ public final class AccessTable {
                 accounts,
                 everyone,
                 keeper.isPresent() || settings.getUsersCount() == 0,
-                // Log-only mode rejects nothing, and checking the dates shows operators which clients have a wrong
-                // clock.
+                // Signature expiry is always checked in log-only mode. That mode rejects nothing, and the check shows
+                // operators which clients have a wrong clock.
                 settings.getSignaturesEnd() || settings.getAccess() == AccessMode.ACCESS_MODE_LOG,
                 olderSecrets);
     }
@@ -202,8 +202,8 @@ public final class AccessTable {
     }
 
     /**
-     * Identifies a client by the access key that signed the start of the call or, if it sent no key, by its TLS
-     * certificate.
+     * Identifies a client by the access key with which it signed the call's headers. A client that sent no access key
+     * is identified by its TLS certificate.
      */
     public AuthenticationResult identify(ClientHeaders client) {
         return identify(client, signaturesExpire, false);
@@ -260,15 +260,12 @@ public final class AccessTable {
                 : AuthenticationResult.of(user);
     }
 
-    /**
-     * Returns whether one of the user's secrets produced the signature. Tries the newest secret, which is the last,
-     * first.
-     */
+    /** Returns whether one of the user's secrets produced the signature. The newest secret is tried first. */
     private boolean hasSigned(String user, Account account, Predicate<byte[]> isBy) {
         for (int i = account.secrets.size() - 1; i >= 0; i--) {
             byte[] secret = account.secrets.get(i);
-            // Older versions stored a file's byte order mark as part of the secret, and applications may sign with that
-            // mark.
+            // Also try the secret with or without a byte order mark. Older versions stored a secret file's byte order
+            // mark as part of the secret, and applications may include it when they sign.
             if (isBy.test(secret) || isBy.test(TextFileDecoder.toggleBom(secret))) {
                 if (i < account.secrets.size() - 1) {
                     olderSecrets.accept(user);

@@ -77,7 +77,10 @@ public final class ClusterSettingsValidator {
         return !tenantLimits(before).containsAll(tenantLimits(next));
     }
 
-    /** Returns one element for each such setting that a user has. */
+    /**
+     * Lists the topic quotas, consumer group quotas and bans on administrative remoting requests of all users, as one
+     * string each, so that two versions of the settings can be compared.
+     */
     private static Set<String> tenantLimits(ClusterSettings settings) {
         Set<String> limits = new HashSet<>();
         for (User user : settings.getUsersList()) {

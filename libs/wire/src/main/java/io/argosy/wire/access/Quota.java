@@ -12,7 +12,10 @@ public enum Quota {
     TOPICS("topics", "in each broker group"),
     GROUPS("groups", "in each broker group");
 
-    /** Part of the text of every rejection for a quota, whose status code is also used for overload. */
+    /**
+     * A phrase in the error message of every quota rejection. It tells such a rejection from a rejection for overload,
+     * which has the same status code.
+     */
     public static final String USED_UP = "has used up its quota";
 
     private final String label;

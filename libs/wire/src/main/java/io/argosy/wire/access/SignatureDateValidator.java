@@ -26,7 +26,10 @@ final class SignatureDateValidator {
     /** The offset of the Thai Buddhist calendar, which the Java and C# clients use in a Thai locale. */
     private static final int BUDDHIST_YEARS = 543;
 
-    /** A date further off than this many days indicates another calendar, not clock skew. */
+    /**
+     * If a signed date differs from the current date by more than this many days, the client is assumed to use a
+     * non-Gregorian calendar rather than to have a wrong clock.
+     */
     private static final long CALENDAR_DAYS = 100 * 365L;
 
     /** A parsed date: its value when read as UTC, and whether it may actually be in a local time zone. */

@@ -104,7 +104,8 @@ public final class ClusterSecret {
     private static List<SecretKeySpec> read(Path file) throws IOException {
         String saved = Files.readString(file, StandardCharsets.ISO_8859_1);
         List<SecretKeySpec> asSaved = parse(file, saved);
-        // A second secret that a shell appended to a UTF-16 file is not in UTF-16.
+        // Decode only the first secret, because a second secret that a shell appended to a UTF-16 file is not in
+        // UTF-16.
         byte[] first = saved.split(SEPARATOR, -1)[0].getBytes(StandardCharsets.ISO_8859_1);
         byte[] plain = TextFileDecoder.toUtf8(first);
         if (plain.length == first.length || withoutSpaceAtEnd(plain).length < BYTES_MIN) {
@@ -194,8 +195,9 @@ public final class ClusterSecret {
     }
 
     /**
-     * Returns, for each secret, the HMAC-SHA256 of the role, both nonces and the principal. Including the role prevents
-     * a peer from reflecting a proof.
+     * Computes the values with which one side of a connection proves that it knows the cluster secret: for each secret,
+     * the HMAC-SHA256 of the role (client or server), both nonces and the caller's name. The role is included so that
+     * an attacker cannot send the server's own proof back as a client proof.
      */
     List<ByteString> proofs(ProofRole role, ByteString clientNonce, ByteString serverNonce, String principal) {
         return macs(
@@ -231,7 +233,7 @@ public final class ClusterSecret {
         return "ClusterSecret(not shown)";
     }
 
-    /** The side of the connection that computes a proof. */
+    /** The side of the connection, client or server, that proves its knowledge of the cluster secret. */
     enum ProofRole {
         CLIENT("argosy-client"),
         SERVER("argosy-server");

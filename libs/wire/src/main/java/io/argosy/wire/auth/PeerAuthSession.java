@@ -64,7 +64,10 @@ final class PeerAuthSession {
         return proof.map(given -> given.challenge.principal);
     }
 
-    /** Closes an authenticated connection if its proof is no longer valid. */
+    /**
+     * Closes an authenticated connection if the predicate rejects the caller's challenge response, for example because
+     * a rotation has removed the secret that the caller used.
+     */
     void closeUnless(Predicate<Proof> counts) {
         if (proof.filter(counts.negate()).isPresent()) {
             end.run();

@@ -141,9 +141,11 @@ public final class PeerProver {
         }
         List<ByteString> proofs = new ArrayList<>(now.proofs(ProofRole.CLIENT, clientNonce, serverNonce, principal));
         AuthFinishRequest finish = AuthFinishRequest.newBuilder()
-                // The proof for the shared secret comes first, because older servers read only this field.
+                // This field gets the proof for the secret that both sides have, because older servers read no other
+                // field.
                 .setClientProof(proofs.remove(common))
-                // Servers accept at most two proofs. The newest secret is the one that outlasts a rotation.
+                // Servers accept at most two proofs. Add the proof for the newest remaining secret, because the newest
+                // secret stays valid after a rotation.
                 .addAllMoreClientProofs(proofs.subList(Math.max(0, proofs.size() - 1), proofs.size()))
                 .build();
         UnaryResponseFuture<AuthFinishResponse> finished = new UnaryResponseFuture<>();
@@ -161,7 +163,8 @@ public final class PeerProver {
      * create a duplicate.
      */
     public <T> CompletableFuture<T> call(Channel channel, Supplier<CompletableFuture<T>> call) {
-        // The server accepts only a few bytes on an unauthenticated connection.
+        // Authenticate before the first call, because the server accepts only a few bytes on an unauthenticated
+        // connection.
         return channel instanceof ManagedChannel managed && managed.getState(false) != ConnectivityState.READY
                 ? prove(channel).thenCompose(proved -> callOrProve(channel, call))
                 : callOrProve(channel, call);

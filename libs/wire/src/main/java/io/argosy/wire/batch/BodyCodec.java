@@ -77,7 +77,10 @@ public enum BodyCodec {
         static final LZ4Factory FACTORY = LZ4Factory.safeInstance();
     }
 
-    /** The only class that names the library, so that the other codecs load in a program that has excluded it. */
+    /**
+     * Wraps the Zstandard library. No other class refers to that library, so the other codecs still work in an
+     * application that has excluded the dependency.
+     */
     private static final class Zstandard {
 
         /** The default compression level of Zstandard. */

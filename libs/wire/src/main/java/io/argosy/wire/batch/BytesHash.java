@@ -40,7 +40,7 @@ public final class BytesHash {
         return hash(ByteBuffer.wrap(bytes), 0, bytes.length, seed);
     }
 
-    /** A bijection in which each input bit changes each output bit with probability about a half. */
+    /** Scrambles a 64-bit value reversibly, so that flipping any input bit flips about half of the output bits. */
     public static long mix(long x) {
         long z = x + 0x9e3779b97f4a7c15L;
         z = (z ^ (z >>> 30)) * 0xbf58476d1ce4e5b9L;

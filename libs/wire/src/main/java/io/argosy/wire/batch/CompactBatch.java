@@ -22,7 +22,10 @@ public final class CompactBatch {
     /** The exclusive limit on the difference between the earliest and the latest due time in a batch. */
     public static final int DUE_WITHIN_MILLIS = 1000;
 
-    /** The due time that marks a half message, which stays pending until its transaction ends. */
+    /**
+     * The special due time that marks a half message: a transactional message that is not delivered until its
+     * transaction commits.
+     */
     public static final long HALF = 0;
 
     public static final int HEADER_BYTES = 68;
@@ -119,7 +122,10 @@ public final class CompactBatch {
         return sizeBytes < HEADER_BYTES ? 0 : Math.max(0, ByteBuffer.wrap(bytes).getInt(at + BODIES_BYTES_AT));
     }
 
-    /** Returns whether a batch claims to have no times and no message groups, before the batch is checked. */
+    /**
+     * Returns whether the header of a batch that has not been validated yet shows format version 1, which has no due
+     * times and no message groups.
+     */
     public static boolean claimsVersion1(byte[] bytes, int at, int sizeBytes) {
         return sizeBytes >= HEADER_BYTES && bytes[at + 1] == VERSION;
     }
@@ -191,8 +197,8 @@ public final class CompactBatch {
     }
 
     /**
-     * Validates the meta section: every varint must end inside the section, and the lengths must add up to the sizes in
-     * the header.
+     * Validates the metadata section between the header and the bodies. Every varint must end inside the section, and
+     * the lengths must add up to the sizes in the header.
      */
     private CheckResult checkMeta() {
         if (isPending() && !hasValidTimes()) {
@@ -244,8 +250,8 @@ public final class CompactBatch {
     }
 
     /**
-     * Sets the timestamp and topic ID in place, which the checksum does not cover. No other thread may be reading the
-     * array.
+     * Writes the leader's timestamp and the topic ID into the header of an encoded batch. The checksum does not cover
+     * these fields, so it stays valid. No other thread may be reading the array.
      */
     public static void stamp(byte[] target, int batchAt, long timestampMillis, int topicId) {
         ByteBuffer.wrap(target).putLong(batchAt + TIMESTAMP_AT, timestampMillis).putInt(batchAt + TOPIC_ID_AT, topicId);
@@ -289,7 +295,7 @@ public final class CompactBatch {
         return bytes.getInt(start + ID_SECONDS_AT);
     }
 
-    /** Returns the counter in the ID of the first message. */
+    /** Returns the counter part of the first message's ID. The counter increases by one for each further message. */
     public int idCounter() {
         return bytes.getInt(start + ID_COUNTER_AT);
     }
@@ -302,7 +308,10 @@ public final class CompactBatch {
         return (bytes.get(start + FLAGS_AT) & FLAG_ATTRIBUTES) != 0;
     }
 
-    /** Returns whether the batch holds pending messages, which are either all delayed messages or all half messages. */
+    /**
+     * Returns whether the batch holds messages that are not deliverable yet: either only delayed messages, or only half
+     * (uncommitted transactional) messages.
+     */
     public boolean isPending() {
         return (bytes.get(start + FLAGS_AT) & FLAG_TIMES) != 0;
     }

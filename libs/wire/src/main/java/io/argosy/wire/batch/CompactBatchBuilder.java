@@ -111,8 +111,8 @@ public final class CompactBatchBuilder {
     }
 
     /**
-     * Returns whether a message with this due time can be added. A batch holds only half messages, or only messages due
-     * within one second of each other.
+     * Returns whether a message with this due time can be added. A batch holds either only half (uncommitted
+     * transactional) messages, or only delayed messages that are due within one second of each other.
      */
     public boolean acceptsDue(long millis) {
         return times.accepts(millis);

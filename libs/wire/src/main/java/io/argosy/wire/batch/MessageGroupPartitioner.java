@@ -5,12 +5,13 @@ import io.argosy.proto.v2.SendMessageResponse;
 import java.util.List;
 
 /**
- * Maps a message group to a queue: the group's unsigned {@link BytesHash#ofTag hash}, modulo the number of queues that
- * the topic uses for message groups in this broker group. That number can be lower than the topic's queue count.
+ * Chooses the queue for a message group, which is the ordering key of FIFO messages. The queue is the key's unsigned
+ * {@link BytesHash#ofTag hash}, modulo the number of queues that the topic uses for message groups in this broker
+ * group. That number can be lower than the topic's queue count.
  *
- * <p>A leader that accepts message groups in compact batches reports the number in an extension field of each
- * SendMessage response for a FIFO topic. A producer therefore starts with single messages, and never sends a batch that
- * the server cannot read.
+ * <p>A producer learns the number from an extension field in each SendMessage response for a FIFO topic. Only a leader
+ * that accepts message groups in compact batches sets that field. A producer sends single messages until it has seen
+ * the field, so it never sends a batch that the server cannot read.
  */
 public final class MessageGroupPartitioner {
 

@@ -7,10 +7,12 @@ import java.util.Base64;
 import java.util.zip.CRC32C;
 
 /**
- * Encodes recall handles, which identify a delayed message for cancellation. A handle is the URL-safe Base64 of these
- * fields, with sizes in bytes: version (1), topic ID (4), due time (8), ticket (8), length of the broker group name
- * (1), that name, the message ID and a checksum (4). The broker creates the handle of a single message, and the client
- * creates the handles of batched messages on demand.
+ * Encodes recall handles, with which a producer cancels a delayed message. The broker creates the handle of a single
+ * message, and the client creates the handles of batched messages on demand.
+ *
+ * <p>A handle is the URL-safe Base64 of these fields, with sizes in bytes: version (1), topic ID (4), due time (8),
+ * ticket (8; the number by which the broker identifies the delayed message), length of the broker group name (1), that
+ * name, the message ID and a checksum (4).
  */
 public final class RecallHandles {
 
@@ -20,7 +22,10 @@ public final class RecallHandles {
 
     private RecallHandles() {}
 
-    /** Returns the ticket in a handle that a broker created. */
+    /**
+     * Extracts the ticket, the number by which the broker identifies a delayed message, from a recall handle that a
+     * broker created.
+     */
     public static long ticket(String text) {
         return ByteBuffer.wrap(Base64.getUrlDecoder().decode(text)).getLong(TICKET_POSITION);
     }

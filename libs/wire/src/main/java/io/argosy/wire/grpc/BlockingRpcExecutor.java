@@ -85,7 +85,8 @@ public final class BlockingRpcExecutor implements ServerInterceptor, AutoCloseab
     }
 
     /**
-     * Runs a task in the caller's share of the threads, as {@link #inShareOf} describes.
+     * Runs a task on behalf of a caller. One caller can use at most half of the pool's threads, and its further tasks
+     * wait; see {@link #inShareOf}.
      *
      * @throws RejectedExecutionException if too many tasks wait
      */
@@ -123,7 +124,7 @@ public final class BlockingRpcExecutor implements ServerInterceptor, AutoCloseab
                     threads.execute(() -> run(caller, next));
                 } catch (RejectedExecutionException e) {
                     if (!threads.isShutdown()) {
-                        run(caller, next); // The shared queue is full.
+                        run(caller, next); // The pool's queue is full, so run the task on this thread.
                     }
                 }
             });

@@ -7,8 +7,8 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * Exposes the array of a {@link ByteString}. {@code CRC32C} and output streams copy a read-only heap buffer before they
- * read it, and protobuf offers no other kind.
+ * Exposes the backing array of a {@link ByteString}, to avoid a copy. Protobuf itself offers only read-only buffers,
+ * which {@code CRC32C} and output streams copy before they read them.
  */
 public final class ByteStringArrayView extends ByteOutput {
 
@@ -16,7 +16,10 @@ public final class ByteStringArrayView extends ByteOutput {
 
     private ByteStringArrayView() {}
 
-    /** Returns a buffer that callers must not write to. It has an array if the bytes are stored in a single one. */
+    /**
+     * Returns the bytes as a buffer that callers must not modify. If the bytes are stored in a single array, the buffer
+     * exposes that array.
+     */
     public static ByteBuffer of(ByteString bytes) {
         ByteStringArrayView view = new ByteStringArrayView();
         try {
@@ -32,7 +35,8 @@ public final class ByteStringArrayView extends ByteOutput {
         lastPart = ByteBuffer.wrap(array, offset, length).slice();
     }
 
-    // Parts that arrive through the other methods may not be retained, so they lead to the read-only buffer.
+    // Ignores the bytes, because only an array passed to {@code writeLazy} may be retained. {@link #of} then falls back
+    // to a read-only buffer.
 
     @Override
     public void writeLazy(ByteBuffer part) {}

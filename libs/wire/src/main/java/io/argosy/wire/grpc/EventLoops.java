@@ -10,8 +10,8 @@ public final class EventLoops {
     private EventLoops() {}
 
     /**
-     * Returns the event loop of the calling thread, or empty on any other thread. The loop runs a task after it has
-     * handled the input of its current turn.
+     * Returns the Netty event loop that the calling thread runs, or empty if this is not a network thread. A submitted
+     * task runs after the loop has handled the input of its current iteration.
      */
     public static Optional<Executor> current() {
         return Optional.ofNullable(ThreadExecutorMap.currentExecutor());

@@ -9,18 +9,24 @@ import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Settings;
 import io.grpc.netty.shaded.io.netty.util.internal.AdaptiveCalculator;
 
 /**
- * Switches an inbound connection from HTTP/2 frames of 16 KiB and socket reads of 64 KiB to {@link #FRAME_BYTES} for
- * both. Netty buffers a whole frame before any limit on messages applies, so a server does this only for callers that
- * it has authenticated.
+ * Raises the HTTP/2 frame size (16 KiB by default) and the socket read size (64 KiB by default) of an inbound
+ * connection to {@link #FRAME_BYTES}. A server does this only for authenticated callers, because Netty buffers a whole
+ * frame before any message size limit applies.
  */
 public final class Http2FrameSizeUpgrade {
 
     public static final int FRAME_BYTES = 256 << 10;
 
-    /** The memory that an incomplete frame can retain: the frame, and the rest of its first and last read buffer. */
+    /**
+     * The maximum memory that a partly received frame can occupy: the frame itself, plus the remainders of the first
+     * and last read buffer that contain it.
+     */
     public static final int RETAINED_BYTES_MAX = 3 * FRAME_BYTES;
 
-    /** Shorter reads are copied together, so that a slow sender cannot retain one buffer for each byte. */
+    /**
+     * Socket reads shorter than this are copied into one buffer, so that a slow sender cannot make the server retain a
+     * whole read buffer for each byte.
+     */
     private static final int UNCOPIED_BYTES_MIN = 4 << 10;
 
     private static final int DEFAULT_READ_BYTES_MAX = 64 << 10;
@@ -37,7 +43,10 @@ public final class Http2FrameSizeUpgrade {
         this.http2 = http2;
     }
 
-    /** Prepares a connection before its first read, at which Netty fixes how it sizes read buffers. */
+    /**
+     * Prepares a connection so that large frames can be enabled later. Must be called before the first read, because
+     * Netty then fixes how it sizes the connection's read buffers.
+     */
     public static Http2FrameSizeUpgrade prepare(Channel channel, Http2ConnectionHandler http2) {
         Http2FrameSizeUpgrade frames = new Http2FrameSizeUpgrade(channel, http2);
         channel.config().setRecvByteBufAllocator(frames.new ReadSizes());

@@ -17,15 +17,20 @@ public final class NetworkBuffers {
 
     private static final int PAGE_BYTES = 8 << 10;
 
-    /** A chunk has 2 to the power of this many pages: 16 MiB. */
+    /**
+     * The base-2 logarithm of the number of pages in one chunk of Netty's buffer pool, which gives chunks of 16 MiB.
+     */
     private static final int CHUNK_ORDER = 11;
 
-    /** Each arena that is in use keeps one chunk. */
+    /** The maximum number of arenas in Netty's buffer pool. It is low because each arena in use retains one chunk. */
     private static final int ARENAS_MAX = 4;
 
     private static final ByteBufAllocator POOL = newPool();
 
-    /** HTTP/2 passes at most the high mark to the socket at a time. Netty's default is 64 KiB. */
+    /**
+     * Netty's write buffer watermarks. HTTP/2 passes at most the high watermark to the socket at a time, and Netty's
+     * default is only 64 KiB.
+     */
     private static final WriteBufferWaterMark WRITE_MARKS = new WriteBufferWaterMark(256 << 10, 512 << 10);
 
     private NetworkBuffers() {}

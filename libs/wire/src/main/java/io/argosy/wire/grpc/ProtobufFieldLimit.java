@@ -30,10 +30,13 @@ public final class ProtobufFieldLimit {
     public static final String EXCEEDED =
             "the request has more than " + FIELDS_MAX + " fields; split it into smaller requests";
 
-    /** A request of this size cannot exceed the limit. */
+    /** Requests up to this size are not checked, because they are too small to exceed the field limit. */
     private static final int UNCHECKED_BYTES_MAX = 64 << 10;
 
-    /** A parser keeps an unknown field in a map entry with five lists. */
+    /**
+     * An unknown field counts as this many fields, because the protobuf parser creates a map entry and five lists for
+     * it.
+     */
     private static final int UNKNOWN_FIELD_WEIGHT = 8;
 
     private static final int DEPTH_MAX = 100;
@@ -112,7 +115,11 @@ public final class ProtobufFieldLimit {
             this.in = in;
         }
 
-        /** @param type null inside a group, whose fields are all unknown */
+        /**
+         * Counts the fields of one protobuf message, including its nested messages.
+         *
+         * @param type the message type, or null inside a protobuf group, whose fields all count as unknown
+         */
         void count(@Nullable Descriptor type, int depth) throws IOException {
             if (depth > DEPTH_MAX) {
                 throw new IOException("messages are nested too deeply");
@@ -128,7 +135,7 @@ public final class ProtobufFieldLimit {
                     fields += UNKNOWN_FIELD_WEIGHT;
                     count(null, depth + 1);
                 } else if (field == null || wireType != field.getLiteType().getWireType()) {
-                    fields += UNKNOWN_FIELD_WEIGHT; // Also a packed list, which becomes one array.
+                    fields += UNKNOWN_FIELD_WEIGHT; // Also covers a packed list, which becomes one array.
                     in.skipField(tag);
                 } else if (field.getJavaType() == FieldDescriptor.JavaType.MESSAGE) {
                     fields++;

@@ -4,7 +4,10 @@ import io.argosy.proto.v2.Code;
 import java.util.Optional;
 import java.util.Set;
 
-/** Validates the tag, keys and user properties of a message (client-plane 5). Each rule has its own error code. */
+/**
+ * Validates the tag, keys and user properties of a message (docs/internals/protocol.md, section 5). Each rule has its
+ * own error code.
+ */
 public final class MessageAttributeRules {
 
     public static final int PROPERTIES_MAX = 128;

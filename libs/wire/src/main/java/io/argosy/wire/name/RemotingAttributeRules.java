@@ -16,7 +16,10 @@ public final class RemotingAttributeRules {
      */
     public static final int BYTES_MAX = 30 << 10;
 
-    /** The copy of a failed message that a consumer sends to its retry topic includes those added properties. */
+    /**
+     * The property size limit for messages sent to a retry topic. It is higher, because a consumer resends a failed
+     * message together with the properties that the broker added on delivery.
+     */
     private static final int RETRY_BYTES_MAX = 32 << 10;
 
     private RemotingAttributeRules() {}

@@ -86,7 +86,10 @@ public final class ResourceNames {
                 && groupProblem(topic.substring(RETRY_PREFIX.length())).isEmpty();
     }
 
-    /** Whether the consumer group stands for an admin tool, which also sees messages redriven to a single group. */
+    /**
+     * Returns whether the consumer group name is one that admin tools use to browse a topic. Such tools also see
+     * dead-letter messages that were redriven (republished) for one specific consumer group.
+     */
     public static boolean isToolGroup(String group) {
         return TOOL_GROUPS.contains(group);
     }

@@ -1,6 +1,6 @@
 /**
- * The rules for topic and consumer group names, namespaces, message attributes and network addresses (client-plane 5).
- * All classes are stateless or immutable.
+ * The rules for topic and consumer group names, namespaces, message attributes and network addresses
+ * (docs/internals/protocol.md, section 5). All classes are stateless or immutable.
  */
 @NullMarked
 package io.argosy.wire.name;

@@ -6,8 +6,8 @@ import io.grpc.Metadata;
 import java.util.Optional;
 
 /**
- * The metadata headers of a RocketMQ gRPC call (client-plane 4). A header that the client did not send is an empty
- * string.
+ * The metadata headers of a RocketMQ gRPC call (docs/internals/protocol.md, section 4). A header that the client did
+ * not send is an empty string.
  *
  * @param clientId an opaque ID, unique per client instance
  * @param language JAVA, GO, CPP, DOTNET, PYTHON or RUST; the Node.js client sends HTTP

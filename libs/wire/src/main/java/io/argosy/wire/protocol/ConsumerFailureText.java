@@ -17,8 +17,9 @@ public final class ConsumerFailureText {
     public static final int CHARS_MAX = 300;
 
     /**
-     * The maximum length of a failure kind. It is well below {@link #CHARS_MAX}, so that texts which were truncated at
-     * different points, because their numbers differ in length, still have the same kind.
+     * The maximum length of a normalized failure text, by which similar failures are grouped ({@link #kind}). It is
+     * well below {@link #CHARS_MAX}, so that two long texts still compare equal when numbers of different lengths
+     * caused them to be truncated at different points.
      */
     private static final int KIND_CHARS_MAX = 200;
 
@@ -40,8 +41,8 @@ public final class ConsumerFailureText {
     private static final String PATH = "[^\\s)\\]>'\",;]++";
 
     /**
-     * Matches an exception name (group 1), which is kept even if it has digits, or numbers with their sign and
-     * separators, as in dates and amounts.
+     * Matches the numbers to mask in a failure text, with their sign and separators, as in dates and amounts. Group 1
+     * matches an exception name instead, which is kept even if it contains digits.
      */
     private static final Pattern VARYING = Pattern.compile(
             "(?<!\\p{Alnum})(?:([A-Za-z][\\w.$]*(?:Exception|Error)\\b)|-?" + NUMBER + "(?:[-.,:/_]" + NUMBER + ")*)");

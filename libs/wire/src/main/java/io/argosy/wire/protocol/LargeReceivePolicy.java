@@ -3,19 +3,25 @@ package io.argosy.wire.protocol;
 import io.argosy.proto.v2.ReceiveMessageRequest;
 
 /**
- * Gives the push consumer of RocketMQ's Java gRPC client larger responses while it keeps up. It has one receive in
- * flight at a time, and each receive costs the brokers several replicated writes, however few messages it returns.
+ * Decides when the push consumer of RocketMQ's Java gRPC client gets larger receive responses. Larger responses raise
+ * its throughput, because it has only one receive in flight, and each receive costs the brokers several replicated
+ * writes regardless of its size.
  *
- * <p>That client pauses for a second when its cache is full, so a large response must never fill the cache. It requests
- * the batch size of its settings, or the free space of its cache if that is less. The settings therefore name one
- * message more than a large response has: a request for that size shows that the response fits with space to spare.
+ * <p>A large response must never fill the client's message cache, because the client then pauses for a second. The
+ * client requests the batch size that the server announced, or the free space in its cache if that is less. The server
+ * therefore announces one message more than a large response contains. A request for that full size proves that a large
+ * response will not fill the cache.
  */
 public final class LargeReceivePolicy {
 
     /** The number of messages in a large response. */
     public static final int MESSAGES_MAX = 128;
 
-    /** The batch size in the settings of that client. */
+    /**
+     * The batch size that the server announces to the push consumer of RocketMQ's Java gRPC client. It is one more than
+     * a large response contains, so that a request for this size proves that the response will not fill the client's
+     * cache.
+     */
     public static final int ANNOUNCED_BATCH_SIZE = MESSAGES_MAX + 1;
 
     private LargeReceivePolicy() {}

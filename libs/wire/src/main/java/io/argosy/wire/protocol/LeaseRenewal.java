@@ -5,20 +5,27 @@ import io.argosy.proto.v2.ReceiveMessageRequest;
 import java.time.Duration;
 
 /**
- * The terms on which a push consumer takes short leases and extends them with {@code RenewLeases}.
+ * Defines lease renewal for push consumers. A lease is the time for which a delivered message stays invisible to other
+ * consumers. A consumer that supports renewal gets short leases and extends them with {@code RenewLeases}.
  *
- * <p>The consumer announces this in field {@value #FIELD} of its receive requests. The public protocol lacks that field,
- * so relays pass it on unchanged, and a broker that cannot renew ignores it and grants a long lease.
+ * <p>The consumer announces its support in field {@value #FIELD} of its receive requests. The public protocol lacks
+ * that field, so servers forward it unchanged, and a broker that cannot renew ignores it and grants a long lease.
  */
 public final class LeaseRenewal {
 
-    /** The duration of a lease, counted from the delivery or from the last renewal. */
+    /**
+     * How long a delivered message stays invisible to other consumers, counted from the delivery or from the last
+     * renewal.
+     */
     public static final Duration LEASE = Duration.ofSeconds(30);
 
     /** The time between two renewals. A lease survives the loss of one renewal. */
     public static final Duration INTERVAL = Duration.ofSeconds(10);
 
-    /** The time after a delivery at which the consumer stops renewing, so that a hung listener loses its message. */
+    /**
+     * The time after a delivery at which the consumer stops renewing the message's lease, so that the message is
+     * redelivered if the application's listener hangs.
+     */
     public static final Duration TOTAL_MAX = Duration.ofHours(3);
 
     /** The maximum number of receipt handles in one request. */

@@ -12,8 +12,8 @@ public enum GrpcClientType {
     JAVA(MultiAddressSupport.NAMES_TOO, false, false),
 
     /**
-     * The Argosy Java client. It behaves like {@link #JAVA}, but tolerates a broker group that is down, and reports
-     * when messages are left out as a result.
+     * The Argosy Java client. It handles addresses like {@link #JAVA}, but keeps working while a broker group is down,
+     * and reports when it has skipped that group's messages.
      */
     ARGOSY(MultiAddressSupport.NAMES_TOO, false, false),
 

@@ -13,14 +13,18 @@ import java.util.Optional;
 public final class HandleBrokerGroupParser {
 
     /**
-     * The number of distinct marks. The field's top bit stays unused, because older brokers read it as the sign of a
-     * timestamp.
+     * The number of distinct values of the hash that identifies a broker group in a receipt handle. The hash shares an
+     * 8-byte field with a timestamp. The field's top bit stays unused, because older brokers read it as the timestamp's
+     * sign.
      */
     private static final int MARKS = (1 << 19) - 1;
 
     private static final int RECEIPT_BYTES = 50;
     private static final int RECEIPT_MARK_AT = 38;
-    /** The bit position of the mark in its 8-byte field. The lower bits are a timestamp. */
+    /**
+     * The bit position of the broker group's hash in an 8-byte field of the receipt handle. The lower bits of that
+     * field are a timestamp.
+     */
     private static final int RECEIPT_MARK_SHIFT = 44;
 
     private static final int WAITING_NAME_AT = 21;
@@ -41,7 +45,10 @@ public final class HandleBrokerGroupParser {
         return 1 + (int) Long.remainderUnsigned(hashOf(brokerGroup), MARKS);
     }
 
-    /** Returns the broker group mark in a receipt handle, or 0 if the handle is invalid or from an older broker. */
+    /**
+     * Returns the number that identifies the broker group that issued a receipt handle ({@link #mark}), or 0 if the
+     * handle is invalid or from an older broker.
+     */
     public static int ofReceipt(String handle) {
         return decoded(handle)
                 .filter(bytes -> bytes.length == RECEIPT_BYTES)

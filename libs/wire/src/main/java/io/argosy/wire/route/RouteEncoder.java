@@ -49,12 +49,16 @@ public final class RouteEncoder {
             List.of(MessageType.NORMAL, MessageType.FIFO, MessageType.DELAY, MessageType.TRANSACTION);
 
     /**
-     * The number of duplicate addresses that {@link #withRestartSalt} appends, which gives 64 distinct lists for two
+     * The number of duplicate addresses that {@link #withRestartSalt} appends to a broker's address list, so that the
+     * list changes after a restart and clients resolve its host names again. This allows 64 distinct lists for two
      * replicas and 729 for three.
      */
     private static final int REPEATED = 6;
 
-    /** The number of distinct address lists for a single replica. */
+    /**
+     * The number of distinct address lists for a broker group with a single replica. The list varies after a restart,
+     * so that clients resolve the host name again ({@link #withRestartSalt}).
+     */
     private static final int REPEATED_ALONE = 16;
 
     private static final Pattern IPV4 = Pattern.compile("\\d{1,3}(\\.\\d{1,3}){3}");
@@ -87,7 +91,8 @@ public final class RouteEncoder {
         QueryRouteResponse.Builder response = QueryRouteResponse.newBuilder().setStatus(Statuses.OK);
         List<List<MessageQueue>> byGroup =
                 places.stream().map(place -> queues(told, place, caller)).toList();
-        // Clients map message groups to queues by list position, and the Argosy client also maps keys that way.
+        // Keep the queues ordered by broker group, because clients choose the queue for a FIFO message group by its
+        // position in this list. The Argosy client also maps message keys to queues that way.
         if (caller == GrpcClientType.ARGOSY
                 || places.stream().anyMatch(place -> place.acceptTypes().contains(MessageType.FIFO))) {
             byGroup.forEach(response::addAllMessageQueues);
@@ -174,9 +179,9 @@ public final class RouteEncoder {
     }
 
     /**
-     * Returns the topic's queues for this client, and omits unavailable broker groups if the client needs that and
-     * others remain. FIFO queues are never omitted: clients choose a queue by the queue count, and a message must not
-     * overtake earlier messages in the unavailable group.
+     * Returns the topic's queues for this client. If the client cannot tolerate an unavailable broker group, that
+     * group's queues are omitted, unless no queues would remain. FIFO queues are never omitted: clients choose a queue
+     * by the queue count, so a message could otherwise overtake earlier messages in the unavailable group.
      */
     public List<TopicQueues> places(String topic, GrpcClientType caller) {
         List<TopicQueues> places = closeDraining(places(topic));
@@ -230,9 +235,9 @@ public final class RouteEncoder {
     }
 
     /**
-     * Returns the broker group in which the first message auto-creates the topic. Unavailable groups are the last
-     * choice, and groups being drained the second last. While any replica runs an older version, all servers choose by
-     * name as that version does, because it would otherwise reject the message.
+     * Returns the broker group in which the first message auto-creates the topic. Available groups are preferred, and
+     * among them those that are not being drained. While any replica runs an older version, the group is chosen by name
+     * as in that version, because the older replica would otherwise reject the message.
      */
     public static Optional<BrokerGroup> creator(String topic, List<BrokerGroup> groups) {
         boolean byName =
@@ -306,9 +311,9 @@ public final class RouteEncoder {
     }
 
     /**
-     * Appends duplicate addresses in a pattern that changes when a replica restarts. The Java client resolves a list of
-     * host names once and caches the result until the list changes, so a new pattern makes it resolve them again.
-     * Duplicates at the end cost nothing.
+     * Makes the Java client resolve the replicas' host names again after a replica restarts. That client caches the
+     * resolved addresses until the address list changes. This method therefore appends duplicate addresses, which are
+     * harmless, in a pattern that changes with each restart.
      */
     private static List<Replica> withRestartSalt(List<Replica> replicas) {
         long processes = 0;
@@ -328,9 +333,10 @@ public final class RouteEncoder {
     }
 
     /**
-     * Chooses the address scheme. Several host names are labeled as IPv4, because RocketMQ's clients accept only one
-     * address under the domain name scheme. So is a single name with an underscore for Java clients, whose gRPC rejects
-     * it as a host name.
+     * Chooses the address scheme (IPv4, IPv6 or domain name) that the route declares. A list of several host names is
+     * declared as IPv4, because RocketMQ's clients accept only one address under the domain name scheme. For Java
+     * clients, a single host name with an underscore is also declared as IPv4, because their gRPC library rejects it as
+     * a host name.
      */
     private static AddressScheme scheme(List<Replica> replicas, GrpcClientType caller) {
         if (replicas.stream().anyMatch(replica -> isIpv6(replica.clientHost()))) {

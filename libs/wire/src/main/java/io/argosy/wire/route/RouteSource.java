@@ -69,8 +69,8 @@ public interface RouteSource {
     }
 
     /**
-     * Runs the callback once {@link #places} is up to date for the topic. It runs immediately, unless the topic is
-     * unknown here and other servers may know it; in that case, it runs later on another thread.
+     * Runs the callback once the topic's route ({@link #places}) is up to date. Normally the callback runs immediately.
+     * If this server does not know the topic but other servers may, it runs later on another thread.
      */
     default void whenFresh(String topic, Runnable answer) {
         answer.run();

@@ -18,15 +18,17 @@ import java.util.stream.IntStream;
 import javax.net.ssl.SSLEngine;
 
 /**
- * Creates and verifies cluster certificates. Such a certificate is self-signed and has a mark: an extension with the
- * HMAC of its public key, keyed with a key derived from the cluster secret. During a secret rotation, a certificate has
- * one mark for each secret, and one match is enough. Names and dates are not checked, so the certificates never expire.
+ * Creates and verifies cluster certificates, which prove that a process knows the cluster secret. Such a certificate is
+ * self-signed and has an extension with the HMAC of its public key, keyed with a key derived from the cluster secret.
+ * During a secret rotation, a certificate has one such extension for each secret, and one match is enough. Names and
+ * dates are not checked, so the certificates never expire.
  */
 final class ClusterCertificates {
 
     /**
-     * The extension OIDs, one for each key; a secret file with a byte order mark yields up to three keys. The OIDs are
-     * in the UUID arc, which needs no registration (ITU-T X.667).
+     * The OIDs of the certificate extensions that hold an HMAC, one for each key derived from the cluster secret file.
+     * There are up to three keys if that file has a byte order mark. The OIDs are UUID-based, which needs no
+     * registration (ITU-T X.667).
      */
     private static final List<String> EXTENSIONS = List.of(
             "2.25.70934215821370920908657397692670479290",

@@ -35,8 +35,8 @@ final class DualCertificateKeyManager extends X509ExtendedKeyManager {
         }
 
         /**
-         * Returns a client context whose connections request this kind through SNI. Servers with a single certificate
-         * ignore the request.
+         * Returns a client TLS context that uses SNI to ask the server for this kind of certificate. Servers with a
+         * single certificate ignore the request.
          */
         SslContext requestedBy(SslContext client) {
             return new DelegatingSslContext(client) {
@@ -56,7 +56,8 @@ final class DualCertificateKeyManager extends X509ExtendedKeyManager {
                                 .map(SNIServerName::getEncoded)
                                 .anyMatch(asked -> new String(asked, StandardCharsets.US_ASCII).equals(name));
             } catch (IllegalArgumentException notAHostName) {
-                // The RocketMQ Go client sends the address list of a broker group as the server name.
+                // The SNI name may be invalid: the RocketMQ Go client sends a broker group's whole address list as the
+                // name.
                 return false;
             }
         }

@@ -52,8 +52,8 @@ public final class PeerTls {
     private final TlsUse use;
 
     /**
-     * The servers whose client port has presented a cluster certificate. No other certificate is accepted from them
-     * afterward.
+     * The servers that have presented a cluster certificate (one derived from the cluster secret) on their client port.
+     * From then on, no other certificate is accepted from those servers.
      */
     private final Set<String> proven = ConcurrentHashMap.newKeySet();
 
@@ -226,7 +226,8 @@ public final class PeerTls {
     }
 
     /**
-     * Lifts the limits of the connection with these attributes, whose caller has authenticated with the cluster secret.
+     * Removes the time and byte limits for unauthenticated connections from the connection with these attributes,
+     * because its caller has proved that it knows the cluster secret.
      */
     public static void authenticated(Attributes attributes) {
         PeerTlsNegotiator.authenticated(attributes);

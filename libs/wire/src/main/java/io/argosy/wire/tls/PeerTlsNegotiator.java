@@ -58,7 +58,10 @@ final class PeerTlsNegotiator implements InternalProtocolNegotiator.ProtocolNego
         return callerOf(attributes)::end;
     }
 
-    /** Lifts the limits of a connection whose caller has authenticated with the cluster secret. */
+    /**
+     * Removes the time and byte limits for unauthenticated connections from a connection whose caller has proved that
+     * it knows the cluster secret.
+     */
     static void authenticated(Attributes attributes) {
         callerOf(attributes).authenticated();
         Objects.requireNonNull(attributes.get(LARGE_FRAMES)).enable();

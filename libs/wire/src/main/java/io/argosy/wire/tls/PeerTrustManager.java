@@ -21,8 +21,11 @@ final class PeerTrustManager extends BaseTrustManager {
     private final X509Certificate[] issuers;
 
     /**
-     * @param mark the verifier of cluster certificates, or empty if they are not accepted
-     * @param marked any cluster certificate, used for the issuer name that all of them share
+     * Creates a trust manager for the given CAs.
+     *
+     * @param mark the verifier of cluster certificates, which are derived from the cluster secret; empty if they are
+     *     not accepted
+     * @param marked a sample cluster certificate, which supplies the issuer name that all cluster certificates share
      */
     PeerTrustManager(List<X509Certificate> authorities, Optional<ClusterCertificates> mark, X509Certificate marked)
             throws GeneralSecurityException {

@@ -78,7 +78,8 @@ final class PreAuthConnectionLimiter {
 
         @Override
         public void channelRead(ChannelHandlerContext context, Object message) {
-            // The limit is checked before counting, because the last read of a handshake can include application data.
+            // Check the limit before adding this read's bytes. The read that completes the handshake may also contain
+            // application data, which must not cause a rejection.
             if (bytes > BYTES_MAX) {
                 ReferenceCountUtil.release(message);
                 end();
@@ -88,7 +89,10 @@ final class PreAuthConnectionLimiter {
             context.fireChannelRead(message);
         }
 
-        /** Lifts the limits, immediately if called on the connection's event loop. Repeated calls have no effect. */
+        /**
+         * Removes the time and byte limits from this connection, because it has authenticated. This takes effect
+         * immediately if called on the connection's event loop. Repeated calls have no effect.
+         */
         void authenticated() {
             remove(this);
             connection.ifPresent(context -> {

@@ -8,8 +8,8 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLSessionContext;
 
 /**
- * Creates TLS engines that decrypt all records of a socket read into one buffer. gRPC calls
- * {@link SslContext#newEngine}, whose engines imitate the JDK's and decrypt one record of 16 KiB for each call.
+ * Creates TLS engines that decrypt all records of one socket read into a single buffer, which is faster. By default,
+ * gRPC gets engines from {@link SslContext#newEngine} that, like the JDK's, decrypt only one 16 KiB record per call.
  */
 final class StreamingTlsContext extends SslContext {
 

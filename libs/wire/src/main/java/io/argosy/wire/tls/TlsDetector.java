@@ -20,8 +20,8 @@ public abstract class TlsDetector extends ByteToMessageDecoder {
     private static final int FRAME = 0;
 
     /**
-     * The time for which a rejected connection stays open to receive its error. A longer time would use up the slots
-     * that other rejected connections need.
+     * How long a rejected connection stays open, so that the client can receive the error. The time is short because
+     * only a limited number of rejected connections can be open at a time.
      */
     private static final long LINGER_SECONDS = 3;
 

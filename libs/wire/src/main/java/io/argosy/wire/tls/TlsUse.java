@@ -1,6 +1,9 @@
 package io.argosy.wire.tls;
 
-/** Whether a server requires the stronger form of TLS, or only prefers it. */
+/**
+ * Whether a server requires or only prefers its TLS setting: TLS itself for clients, and a CA-issued certificate for
+ * peers.
+ */
 public enum TlsUse {
     /**
      * Also accepts clients without TLS, or peers without a CA-issued certificate. Peers without TLS are never accepted.

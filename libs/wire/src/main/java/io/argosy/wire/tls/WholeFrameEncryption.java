@@ -18,7 +18,10 @@ final class WholeFrameEncryption extends Http2ConnectionAdapter {
         this.http2 = http2;
     }
 
-    /** Takes effect with the first call, because gRPC gives no earlier access to its TLS handler. */
+    /**
+     * Enables whole-frame encryption on the connection. It takes effect with the first RPC, because gRPC gives no
+     * earlier access to its TLS handler.
+     */
     static void install(Http2ConnectionHandler http2) {
         http2.connection().addListener(new WholeFrameEncryption(http2));
     }
