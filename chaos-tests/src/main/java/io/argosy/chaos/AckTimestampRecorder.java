@@ -2,10 +2,16 @@ package io.argosy.chaos;
 
 import java.util.Arrays;
 
-/** Records when send acknowledgements arrived, to measure the longest write gap around a fault. Thread-safe. */
+/**
+ * Records when send acknowledgements arrived, to measure the longest time without a successful send around a fault.
+ * Thread-safe.
+ */
 public final class AckTimestampRecorder {
 
-    /** The maximum number of array positions by which a timestamp can be recorded out of order. */
+    /**
+     * The maximum number of array positions by which a timestamp can be out of order. The timestamp array is only
+     * approximately sorted.
+     */
     private static final int DISORDER = 10_000;
 
     private long[] nanos = new long[1024];

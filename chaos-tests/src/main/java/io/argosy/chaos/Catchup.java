@@ -38,14 +38,14 @@ public final class Catchup implements Callable<Integer> {
     private static final Duration REPORT_INTERVAL = Duration.ofSeconds(5);
     private static final Duration SETTLE = Duration.ofSeconds(2);
 
-    /** The fraction of its maximum size at which the log is trimmed. */
+    /** The fraction of the log's maximum size at which retention starts to delete the oldest segments. */
     private static final double TRIM_SHARE = 0.75;
 
     private static final int SEGMENT_MIB_MAX = 256;
 
     /**
-     * The number of messages at the trimmed start of the queue that the loss check skips, because sends are
-     * acknowledged slightly out of order.
+     * The number of oldest retained messages that the check for lost messages skips. Messages are not stored exactly in
+     * send order, so retention may have deleted a few that were sent after the oldest retained message.
      */
     private static final int ORDER_SLACK = 1000;
 
@@ -222,7 +222,7 @@ public final class Catchup implements Callable<Integer> {
                             stored.add(Integer.valueOf(message.getBody().toString(StandardCharsets.UTF_8))));
         }
         int from = stored.isEmpty() ? 0 : stored.first();
-        // Messages that were trimmed during the run do not count as lost. > Catchup#LOOK REPORT_INTERVAL
+        // Messages that retention deleted during the test do not count as lost.
         int judgedFrom = from == 0 ? 0 : from + ORDER_SLACK;
         long lost = acknowledged.stream()
                 .filter(number -> number >= judgedFrom && !stored.contains(number))

@@ -16,12 +16,15 @@ import org.jspecify.annotations.Nullable;
  * identified by their body, and times are epoch milliseconds. Thread-safe.
  */
 final class BrokerGroupHistoryChecker {
-    /** The time after a kill during which an in-flight message may also be stored by the other broker group. */
+    /**
+     * How long after a broker group is killed a duplicate is tolerated. A send that was in flight may be stored both by
+     * the killed broker group and by the other one.
+     */
     static final long IN_FLIGHT_MILLIS = 10_000;
 
     /**
-     * The time until no client sends to a draining broker group. Clients refresh routes every 30 s; the rest allows for
-     * route propagation and in-flight sends.
+     * How long clients may keep sending to a broker group after its draining starts. Clients refresh routes every 30 s,
+     * and 5 s more allow for route propagation and in-flight sends.
      */
     static final long ROUTES_MILLIS = 35_000;
 
@@ -100,7 +103,10 @@ final class BrokerGroupHistoryChecker {
         return fates.computeIfAbsent(body, first -> new MessageRecord());
     }
 
-    /** Records the acknowledgement of a load message, which every consumer group must receive. */
+    /**
+     * Records that the send of a message of the continuous workload was acknowledged. Every consumer group must receive
+     * that message.
+     */
     synchronized void acked(String sender, String body, long nowMillis) {
         SenderStats by = senders.computeIfAbsent(sender, first -> new SenderStats());
         if (nowMillis >= killMillis && by.lastMillis < backMillis && by.acked > 0) {
@@ -118,7 +124,8 @@ final class BrokerGroupHistoryChecker {
     }
 
     /**
-     * Records a backlog message in the broker group to be drained. Only the Argosy client must receive it.
+     * Records a message that was stored in advance in the broker group that the test drains. Only the consumer that
+     * uses the Argosy client is required to receive it.
      *
      * @param dueMillis the delivery time, or 0 if the message is not delayed
      */

@@ -80,7 +80,8 @@ public final class GroupsRun implements Callable<Integer> {
     private int unread;
 
     /**
-     * The default is shorter than the minimum downtime, which exposes a client that waits for the killed broker group.
+     * The default limit is shorter than the time for which a killed broker group stays down. A client that waits for
+     * that broker group instead of failing over therefore fails the test.
      */
     @Option(
             names = "--max-gap",

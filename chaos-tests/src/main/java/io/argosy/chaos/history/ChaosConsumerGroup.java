@@ -23,8 +23,8 @@ public enum ChaosConsumerGroup {
     /** A single pull consumer that seeks back and forth, and so may skip messages. */
     SEEKING("chaos-seeking", ChaosTopic.MAIN),
     /**
-     * Consumers that atomically acknowledge each message and send a copy to the {@link #RESULTS} topic. Their
-     * deliveries are derived from that topic.
+     * Consumers that acknowledge each message and send a copy to the {@link #RESULTS} topic in one atomic step. The
+     * checker reads that topic to learn which messages these consumers processed.
      */
     PROCESSING("chaos-processing", ChaosTopic.FAILING),
     /**

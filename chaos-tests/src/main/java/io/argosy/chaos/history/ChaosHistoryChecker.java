@@ -13,7 +13,7 @@ import java.util.Set;
  * order; those of different processes may interleave. Call {@link #finish} after the contents of all queues have been
  * added as {@link HistoryEvent#found} events. Thread-safe.
  */
-@SuppressWarnings("EnumOrdinal") // The ordinals are used only within one run.
+@SuppressWarnings("EnumOrdinal") // Enum ordinals are safe, because they are not kept beyond one test run.
 public final class ChaosHistoryChecker {
 
     private static final ChaosConsumerGroup[] GROUPS = ChaosConsumerGroup.values();
@@ -229,7 +229,10 @@ public final class ChaosHistoryChecker {
         }
     }
 
-    /** Returns the expected offsets of the event's pull consumer. One process can read for several consumer groups. */
+    /**
+     * Returns, for each queue, the next offset that the event's pull consumer should receive. The lookup includes the
+     * consumer group, because one process can read for several.
+     */
     private Map<Integer, Long> at(HistoryEvent fact) {
         return readers.computeIfAbsent(fact.id() << 8 | fact.which(), first -> new HashMap<>());
     }
@@ -380,8 +383,9 @@ public final class ChaosHistoryChecker {
     }
 
     /**
-     * Checks that a message was not dead-lettered too early. A failover may count one extra attempt, an operator may
-     * move a stuck message, and retention immediately dead-letters unfinished messages that it deletes.
+     * Reports a message that was dead-lettered before it had used up its delivery attempts. Three cases are allowed: a
+     * failover counted one extra attempt, an operator moved a stuck message, or retention deleted the unacknowledged
+     * message, which dead-letters it immediately.
      */
     private void checkDeadLetter(DeadLetter letter) {
         Block block = ledger.block(letter.id);

@@ -2,9 +2,9 @@ package io.argosy.chaos.history;
 
 /** The kinds of messages in a chaos run, each with its own guarantee. */
 public enum ChaosMessageKind {
-    /** Must be stored in send order relative to the producer's other messages to the same queue. */
+    /** A message that must be stored in send order relative to the producer's other messages to the same queue. */
     ORDERED(ChaosTopic.MAIN),
-    /** Has no ordering guarantee and may be stored in any queue. */
+    /** A message without an ordering guarantee, which may be stored in any queue. */
     PLAIN(ChaosTopic.MAIN),
     /** A delayed message, which must not be delivered before its delivery time. */
     LATER(ChaosTopic.MAIN),
@@ -14,13 +14,19 @@ public enum ChaosMessageKind {
     TOGETHER(ChaosTopic.MAIN),
     /** A FIFO message, which must be delivered in order and one at a time within its message group. */
     SEQUENCE(ChaosTopic.SEQUENCES),
-    /** Is always nacked, and must reach the dead-letter queue exactly once. */
+    /** A message that consumers always reject (nack). It must reach the dead-letter queue exactly once. */
     FAILING(ChaosTopic.FAILING),
-    /** Crashes or hangs every consumer that processes it, until the broker or an operator dead-letters it. */
+    /**
+     * A poison message, which crashes or hangs every consumer that processes it, until the broker or an operator
+     * dead-letters it.
+     */
     STUCK(ChaosTopic.STUCK),
-    /** Is queued behind a {@link #STUCK} message in its message group, and must not be dead-lettered. */
+    /**
+     * A message that is queued behind a poison message ({@link #STUCK}) in its message group. It must not be
+     * dead-lettered.
+     */
     WAITING(ChaosTopic.STUCK),
-    /** Is sent to a temporary topic, which the sender reads back before deleting it. */
+    /** A message for a temporary topic. The sender reads the topic back and then deletes the topic. */
     PASSING(ChaosTopic.MAIN);
 
     private final ChaosTopic topic;

@@ -1,7 +1,7 @@
 package io.argosy.chaos.history;
 
 /** The topics of a chaos run. Each queue has a number that is unique across topics; see {@link #place}. */
-@SuppressWarnings("EnumOrdinal") // The ordinals are used only within one run.
+@SuppressWarnings("EnumOrdinal") // Enum ordinals are safe, because they are not kept beyond one test run.
 public enum ChaosTopic {
     MAIN("chaos", 8),
     /** A FIFO topic. */
@@ -39,7 +39,7 @@ public enum ChaosTopic {
         return ordinal() * PLACES + queue;
     }
 
-    /** Returns the run-wide queue number for the single queue of a temporary topic. */
+    /** Returns the number that identifies a temporary topic's only queue among all queues of the test. */
     public static int passingPlace(int number) {
         return values().length * PLACES + number;
     }

@@ -15,20 +15,21 @@ import java.util.Map;
  * <p>A concurrent redelivery is allowed only in the cases that docs/concepts/guarantees.md lists: the client was killed
  * or suspended, or the message was delivered while a leader, connection or client was failing.
  */
-@SuppressWarnings("EnumOrdinal") // The ordinals are used only within one run.
+@SuppressWarnings("EnumOrdinal") // Enum ordinals are safe, because they are not kept beyond one test run.
 final class FifoExclusivityChecker {
 
     private static final long SECOND = 1_000_000_000;
 
     /**
-     * The pause after which a client's messages may be redelivered. The broker drops a client after 12 s without
-     * contact, and the connection may have ended before the pause began.
+     * How long a client must be suspended before the broker may redeliver its messages. The broker drops a client after
+     * 12 s without contact. This value is lower, because the last contact may precede the suspension.
      */
     private static final long AWAY_NANOS = 10 * SECOND;
 
     /**
-     * The minimum time before a possibly lost delivery is repeated. The broker waits 30 s, but the first delivery may
-     * have spent some of that time in the client's buffer.
+     * The shortest time after which the broker may redeliver a message whose first delivery may have been lost. The
+     * broker waits 30 s. This value is lower, because the first delivery may have waited in the client's buffer before
+     * it was recorded.
      */
     private static final long AGAIN_NANOS = 20 * SECOND;
 

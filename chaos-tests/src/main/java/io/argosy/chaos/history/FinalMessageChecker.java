@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.Set;
 
 /** Checks each message at the end of a run by comparing its send outcome, the log contents and its deliveries. */
-@SuppressWarnings("EnumOrdinal") // The ordinals are used only within one run.
+@SuppressWarnings("EnumOrdinal") // Enum ordinals are safe, because they are not kept beyond one test run.
 final class FinalMessageChecker {
 
     /**
@@ -86,7 +86,7 @@ final class FinalMessageChecker {
                 kinds.computeIfAbsent(new ProducerAndKind(id >>> 32, block.sort(i)), first -> new SendSummary(id));
         all.fromMillis = Math.min(all.fromMillis, block.began[i]);
         all.toMillis = Math.max(all.toMillis, block.began[i]);
-        // Recalled and rolled-back messages were acknowledged first.
+        // A recalled or rolled-back message also counts as a successful send, because the broker acknowledged it first.
         all.stored |= fate == RecordedSendOutcome.STORED || fate == RecordedSendOutcome.UNSURE || block.copies[i] > 0;
     }
 

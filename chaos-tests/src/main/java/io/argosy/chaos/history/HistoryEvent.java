@@ -14,7 +14,7 @@ import java.util.Locale;
  * @param endedNanos when the request completed
  * @param millis the wall-clock time
  */
-@SuppressWarnings("EnumOrdinal") // The ordinals are used only within one run.
+@SuppressWarnings("EnumOrdinal") // Enum ordinals are safe, because they are not kept beyond one test run.
 public record HistoryEvent(
         Kind kind, int which, int place, long id, long offset, long beganNanos, long endedNanos, long millis) {
 

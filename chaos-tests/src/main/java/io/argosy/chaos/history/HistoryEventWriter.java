@@ -17,7 +17,7 @@ import java.util.Locale;
  * Appends history events to a memory-mapped file that another process reads concurrently. An added event survives even
  * if this process is killed immediately afterwards. Thread-safe.
  */
-@SuppressWarnings("EnumOrdinal") // The ordinals are used only within one run.
+@SuppressWarnings("EnumOrdinal") // Enum ordinals are safe, because they are not kept beyond one test run.
 public final class HistoryEventWriter implements Closeable {
 
     /**

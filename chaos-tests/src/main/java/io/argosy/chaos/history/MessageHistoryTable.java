@@ -13,13 +13,14 @@ import org.jspecify.annotations.Nullable;
  * in blocks so that it grows without copying. Times are 32-bit milliseconds that start at {@link #BEGIN_MILLIS}; 0
  * means unset.
  */
-@SuppressWarnings("EnumOrdinal") // The ordinals are used only within one run.
+@SuppressWarnings("EnumOrdinal") // Enum ordinals are safe, because they are not kept beyond one test run.
 final class MessageHistoryTable {
 
     static final int BLOCK = 4096;
 
     /**
-     * The time value of the start of the run. It is positive because other processes can report slightly earlier times.
+     * The timestamp that stands for the start of the test. It is well above 0 so that slightly earlier times, which
+     * other processes can report, stay positive.
      */
     static final int BEGIN_MILLIS = 1_000_000;
 
@@ -43,7 +44,10 @@ final class MessageHistoryTable {
         final int[] offsets = new int[BLOCK];
         final int[] began = new int[BLOCK];
         final int[] ended = new int[BLOCK];
-        /** The earliest allowed delivery: the wall-clock delivery time, or the start of the transaction commit. */
+        /**
+         * The earliest time at which each message may be delivered. For a delayed message, this is its wall-clock
+         * delivery time. For a transactional message, it is the time when the commit started.
+         */
         final int[] due = new int[BLOCK];
 
         final int[] tags = new int[BLOCK];

@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.function.LongUnaryOperator;
 
 /** Checks that a consumer group never resumes a queue before an offset that it has already committed. */
-@SuppressWarnings("EnumOrdinal") // The ordinals are used only within one run.
+@SuppressWarnings("EnumOrdinal") // Enum ordinals are safe, because they are not kept beyond one test run.
 final class OffsetCommitChecker {
 
     private record GroupQueue(int group, int place) {}

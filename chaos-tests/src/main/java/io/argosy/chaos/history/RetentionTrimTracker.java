@@ -21,7 +21,10 @@ final class RetentionTrimTracker {
         }
     }
 
-    /** Updates the send time bound if the given message is the first retained message of a trimmed queue. */
+    /**
+     * Updates the latest send time that a message deleted by retention can have. Does so only if the given message is
+     * the oldest remaining one in a queue from which retention has deleted messages.
+     */
     void found(int place, long offset, Block block, int i) {
         if (begins.getOrDefault(place, -1L) == offset) {
             int there = block.ended[i] != 0 ? block.ended[i] : block.began[i] + SEND_MILLIS_MAX;

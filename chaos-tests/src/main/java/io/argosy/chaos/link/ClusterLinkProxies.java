@@ -19,7 +19,10 @@ import java.util.stream.Stream;
  */
 public final class ClusterLinkProxies implements AutoCloseable {
 
-    /** The source ID that stands for all replicas that started before the target replica was added. */
+    /**
+     * A placeholder for the sending replica's ID. It identifies the one proxy through which all existing replicas reach
+     * a replica that was added later.
+     */
     private static final int EARLIER = 0;
 
     private record DirectedLink(int from, int to) {}

@@ -211,7 +211,8 @@ final class ArgosyChaosConsumers implements AutoCloseable {
                         consumer.subscribe(ChaosTopic.MAIN.title());
                         subscribed = true;
                     }
-                    // The offsets that this poll resumes from may have been requested during the previous poll.
+                    // Use the start of the previous poll as the request time, because the consumer may have requested
+                    // the committed offsets during that poll.
                     resuming.askedNanos = polledNanos;
                     polledNanos = System.nanoTime();
                     got(ChaosConsumerGroup.SHARED, consumer.poll(POLL));

@@ -26,7 +26,8 @@ final class ChaosMessageGenerator implements AutoCloseable {
     private static final int GROUPS = 40;
 
     /**
-     * The approximate number of messages per message group before the sender moves on, if more groups are configured.
+     * The approximate number of messages sent to one message group before the generator switches to a new group.
+     * Applies only if more message groups are configured than are used at a time.
      */
     private static final int MESSAGES_OF_GROUP = 6;
 
@@ -44,7 +45,10 @@ final class ChaosMessageGenerator implements AutoCloseable {
      * The message groups with a send in flight. They get no further message until it completes, so the order is known.
      */
     private final Set<Integer> busy = ConcurrentHashMap.newKeySet();
-    /** Counts the sends in flight, plus one party for this object. */
+    /**
+     * Counts the sends in flight, so that shutdown can wait for them. The initial count of 1 stands for the generator
+     * itself.
+     */
     private final Phaser open = new Phaser(1);
 
     private final int messageGroups;

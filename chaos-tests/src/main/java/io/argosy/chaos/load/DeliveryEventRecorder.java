@@ -13,7 +13,10 @@ import java.util.concurrent.ThreadLocalRandom;
 /** Records the deliveries and acknowledgements of a client's consumers in the history file. */
 final class DeliveryEventRecorder {
 
-    /** The duration of slow processing. It exceeds the time after which the broker repeats a possibly lost delivery. */
+    /**
+     * How long a deliberately slow consumer takes for one message. This is longer than the broker waits before it
+     * redelivers a message whose delivery may have been lost.
+     */
     private static final int LONG_MILLIS = 40_000;
 
     /** One in this many FIFO messages is processed slowly. */
@@ -51,7 +54,8 @@ final class DeliveryEventRecorder {
                             group, id.getAsLong(), askedNanos, System.nanoTime(), System.currentTimeMillis())
                     .by(client));
             if (group.topic().isFifo()) {
-                // Only push consumers process slowly, because they keep a message for as long as they are alive.
+                // Only push consumers are made slow, because the broker does not take a message away from a push
+                // consumer that is still alive.
                 work(group != ChaosConsumerGroup.OFFICIAL_SIMPLE);
             }
         } else {

@@ -5,7 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Records the number and latency of send acknowledgements for each second of a run. Thread-safe. */
-@SuppressWarnings("EnumOrdinal") // The ordinals are used only within one run.
+@SuppressWarnings("EnumOrdinal") // Enum ordinals are safe, because they are not kept beyond one test run.
 final class AckLatencyTimeline {
 
     /** The number of latency histogram buckets. Bucket bounds grow by a factor of the square root of two. */

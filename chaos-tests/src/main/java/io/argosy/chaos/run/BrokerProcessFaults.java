@@ -55,8 +55,9 @@ final class BrokerProcessFaults {
             });
 
     /**
-     * Suspends one follower while the other two replicas commit entries. That follower must then get all those entries
-     * from the leader after the leader's power failure.
+     * Suspends one follower while the other two replicas commit entries, and then simulates a power failure of the
+     * leader. The restarted leader must still have all those entries, because it alone supplies them to the suspended
+     * follower.
      */
     static final ChaosFault SPLIT_BRAIN = new ChaosFault(
             "one stands still, the leader loses its power, and those two go on without the third",

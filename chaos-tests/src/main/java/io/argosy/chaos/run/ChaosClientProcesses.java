@@ -182,7 +182,7 @@ final class ChaosClientProcesses implements AutoCloseable {
                 number);
     }
 
-    @SuppressWarnings("EnumOrdinal") // The ordinals are used only within one run.
+    @SuppressWarnings("EnumOrdinal") // Enum ordinals are safe, because they are not kept beyond one test run.
     private static String ofGroup(String way, ChaosConsumerGroup group) {
         return String.format(
                 Locale.ROOT, "\"%s\": {\"title\": \"%s\", \"number\": %d}", way, group.title(), group.ordinal());

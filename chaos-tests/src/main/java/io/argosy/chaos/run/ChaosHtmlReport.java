@@ -71,7 +71,7 @@ final class ChaosHtmlReport {
                 .collect(Collectors.joining());
     }
 
-    @SuppressWarnings("AnnotateFormatMethod") // The annotation is not a dependency of this module.
+    @SuppressWarnings("AnnotateFormatMethod") // This module lacks Error Prone's FormatMethod annotation.
     private void append(String format, Object... arguments) {
         page.append(String.format(Locale.ROOT, format, arguments));
     }

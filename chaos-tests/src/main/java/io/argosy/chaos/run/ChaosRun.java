@@ -123,7 +123,8 @@ public final class ChaosRun implements Callable<Integer> {
             out.printf(Locale.ROOT, "%s, %s%nseed %d, %d messages/s, ", scenario, scenario.title(), seed, rate);
             out.println(seconds == 0 ? "each fault once" : seconds + " s");
             (scenario == ChaosScenario.S9 ? earlier.orElse(cluster) : cluster).start();
-            // With a planted bug, messages are expected to be missing, so use the short delivery timeout.
+            // If a bug was deliberately added to the broker, messages are expected to be lost, so wait only briefly for
+            // the final deliveries.
             ChaosRunExecutor.RunOptions orders =
                     new ChaosRunExecutor.RunOptions(scenario, seconds, rate, seed, planted.isEmpty(), own.home());
             ChaosRunResult outcome = new ChaosRunExecutor(cluster, earlier, links, observer, orders, out).run();

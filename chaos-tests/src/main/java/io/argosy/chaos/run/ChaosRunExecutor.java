@@ -75,7 +75,9 @@ final class ChaosRunExecutor {
     private final List<InjectedFaultResult> struck = new ArrayList<>();
     /** Supplies the current replica IDs, which faults can change. */
     private final ClusterMembers members;
-    /** A failure detected outside the history check. */
+    /**
+     * The description of a test failure that was found by a check other than the check of the clients' recorded events.
+     */
     private Optional<String> wrong = Optional.empty();
 
     /**
@@ -201,7 +203,8 @@ final class ChaosRunExecutor {
                 for (Map.Entry<QueueRef, QueueDigest> queue :
                         reading.served(cluster.endpoints()).entrySet()) {
                     QueueDigest before = served.get(queue.getKey());
-                    // Each replica trims independently, so compare only queues that start at the same offset.
+                    // Compare a queue only if it starts at the same offset on both replicas, because each replica
+                    // deletes old messages independently.
                     if (before != null
                             && before.begin() == queue.getValue().begin()
                             && !before.equals(queue.getValue())) {

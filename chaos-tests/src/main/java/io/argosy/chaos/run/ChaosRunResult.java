@@ -30,7 +30,10 @@ record ChaosRunResult(
         Optional<String> brokenOff,
         boolean official) {
 
-    /** The write gap statistics for one fault and one client library, in milliseconds. */
+    /**
+     * The statistics of the longest times without a successful send, for one fault and one client library, in
+     * milliseconds.
+     */
     record WriteGapStats(int count, long p50, long p99, long max) {}
 
     boolean isGood() {
@@ -50,7 +53,10 @@ record ChaosRunResult(
         return faults;
     }
 
-    /** Returns the write gap statistics by fault name, in order of first occurrence. */
+    /**
+     * Returns the statistics of the longest times without a successful send, by fault name, in order of first
+     * occurrence.
+     */
     Map<String, Map<ClientLibrary, WriteGapStats>> gaps() {
         Map<String, Map<ClientLibrary, List<Long>>> all = new LinkedHashMap<>();
         for (InjectedFaultResult done : struck) {

@@ -52,7 +52,10 @@ enum ChaosScenario {
         return this == S3 || this == S6 || this == S10;
     }
 
-    /** Returns whether the faults run in random order. In S9, a downgrade must follow an upgrade. */
+    /**
+     * Returns whether the faults run in random order. The upgrade scenario (S9) uses a fixed order, because a downgrade
+     * must follow an upgrade.
+     */
     boolean isMixed() {
         return this != S9;
     }
@@ -80,7 +83,10 @@ enum ChaosScenario {
         return this == S4 || this == S5 || this == S8;
     }
 
-    /** Returns the message kinds to send. S9 uses only the kinds that the first release supports. */
+    /**
+     * Returns the message kinds to send. The upgrade scenario (S9) uses only the kinds that Argosy's first release
+     * supports.
+     */
     Set<ChaosMessageKind> sorts() {
         return switch (this) {
             case S9, S11 -> EnumSet.of(ChaosMessageKind.ORDERED, ChaosMessageKind.PLAIN);
@@ -243,8 +249,8 @@ enum ChaosScenario {
     }
 
     /**
-     * Returns the step to run after all faults. S9 ends with an upgrade, because a first-release leader waits three
-     * hours before it repeats a lost delivery.
+     * Returns the step to run after all faults. The upgrade scenario (S9) ends by upgrading all replicas, because a
+     * leader that runs Argosy's first release waits three hours before it redelivers a message whose delivery was lost.
      */
     Optional<ChaosFault> last(ProcessCluster now) {
         return this == S9

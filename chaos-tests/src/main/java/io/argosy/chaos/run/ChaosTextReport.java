@@ -95,7 +95,7 @@ final class ChaosTextReport {
                 .orElse("");
     }
 
-    @SuppressWarnings("AnnotateFormatMethod") // The annotation is not a dependency of this module.
+    @SuppressWarnings("AnnotateFormatMethod") // This module lacks Error Prone's FormatMethod annotation.
     private void printf(String format, Object... arguments) {
         out.printf(Locale.ROOT, format, arguments);
     }

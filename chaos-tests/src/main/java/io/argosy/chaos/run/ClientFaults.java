@@ -13,8 +13,8 @@ final class ClientFaults {
             "SIGSTOP of a client", Kind.CLIENT, arena -> arena.clients().whilePaused(any(arena), arena::sustainFault));
 
     /**
-     * Suspends a client for longer than both the first transaction status check and the reassignment of its queues
-     * take.
+     * Suspends a client process for so long that the broker reassigns the client's queues and starts status checks for
+     * its open transactions.
      */
     static final ChaosFault ZOMBIE =
             new ChaosFault("a client stands still for 16 s, and the leader dies meanwhile", Kind.CLIENT, arena -> {

@@ -24,7 +24,9 @@ final class FinalQueueReader implements AutoCloseable {
 
     private static final Duration POLL = Duration.ofSeconds(5);
 
-    /** How long a read may make no progress before the end of a queue. */
+    /**
+     * How long the reader waits for the next message of a queue that it has not read to the end, before it gives up.
+     */
     private static final long STUCK_NANOS = Duration.ofMinutes(2).toNanos();
 
     private static final String DLQ_PREFIX = "%DLQ%";

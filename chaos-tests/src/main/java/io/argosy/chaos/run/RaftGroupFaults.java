@@ -14,7 +14,7 @@ final class RaftGroupFaults {
         PollingWaiter.await("a follower takes over on demand", () -> {
             String to = Integer.toString(arena.follower());
             ScriptResult result = arena.cluster().argosyResult("raft", "transfer", "--timeout", "60s", "--to", to);
-            // Earlier releases print the second message.
+            // Tolerate the error that the target is already the leader. Earlier releases word it as "leads already".
             if (result.exitCode() != 0
                     && !result.output().contains("is already the leader")
                     && !result.output().contains("leads already")) {

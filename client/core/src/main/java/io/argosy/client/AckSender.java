@@ -22,11 +22,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends a push consumer's acknowledgements and negative acknowledgements, and retries each until the broker confirms it.
- * The lease is renewed until then. Acknowledgements that arrive while a request is in flight share the next request.
- * Guarded by its monitor, because listener threads add and network threads take.
+ * Sends a push consumer's acknowledgements and negative acknowledgements, and retries each until the broker confirms
+ * it. The message's lease is renewed until then. Acknowledgements that arrive while a request is in flight share the
+ * next request. The state is synchronized, because both listener threads and network threads access it.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // whenComplete handles both outcomes.
+@SuppressWarnings("FutureReturnValueIgnored") // The unused future's whenComplete callback handles failures.
 final class AckSender {
 
     private static final Logger log = LoggerFactory.getLogger(AckSender.class);

@@ -13,7 +13,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** A received message of a compact batch. It holds only positions in the memory that the whole batch shares. */
+/**
+ * A received message that is part of a compact batch, which is Argosy's binary batch format. The message stores only
+ * its positions in a buffer that the whole batch shares.
+ */
 final class CompactMessage extends ReceivedMessage {
 
     private final SharedBatchData shared;

@@ -134,7 +134,8 @@ final class ConsumerCalls {
             }
         }
         if (status.getCode() == Code.OK && !whole && receive.invisible.isEmpty()) {
-            // A retry with the same attempt id gets the whole response, without waiting for the leases to expire.
+            // Treat a truncated response as a failure. The retry reuses the attempt ID, so the broker resends all the
+            // messages without waiting for their leases to expire.
             reply.failed(new CallFailure(
                     CallFailure.Kind.UNKNOWN_OUTCOME, 0, what + " ended in the middle of the response"));
         } else if (status.getCode() == Code.OK) {

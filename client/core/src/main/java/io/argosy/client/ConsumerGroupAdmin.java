@@ -94,7 +94,10 @@ record ConsumerGroupAdmin(AdminScope scope) {
         return !places.isEmpty();
     }
 
-    /** A broker group checks only its own consumers, so the others would already have deleted the consumer group. */
+    /**
+     * Fails if the consumer group has consumers in this broker group. Called for all broker groups before a deletion,
+     * because otherwise some could delete the consumer group while another rejects the deletion.
+     */
     private void requireNoConsumer(String brokerGroup, String name) {
         List<ClientInfo> consumers = scope.at(brokerGroup, "listing consumers").connectedClients(name);
         if (!consumers.isEmpty()) {
@@ -147,7 +150,8 @@ record ConsumerGroupAdmin(AdminScope scope) {
         if (knowing.isEmpty()) {
             throw AdminScope.noGroup(request.getGroup());
         }
-        // Create the consumer group where it is missing, or it would read from the beginning there.
+        // Create the consumer group in the broker groups that lack it. Otherwise the offset reset would not apply to
+        // them, and consumers would read their queues from the beginning.
         configure(
                 withTopic.stream().filter(where -> !knowing.containsKey(where)).toList(),
                 knowing,

@@ -141,7 +141,10 @@ record DeadLetterAdmin(AdminScope scope, String group, Filter filter) {
         return scope.at(brokerGroup, "listing dead letters of " + group).deadLetters(request, queueId, from);
     }
 
-    /** Returns an empty string if all messages match, because any filter requires permission to read the messages. */
+    /**
+     * Returns the filter's expression if the filter has the given type, and otherwise an empty string. The match-all
+     * filter also yields an empty string, because a request with any expression needs permission to read the messages.
+     */
     private String expression(FilterType type) {
         FilterExpression wanted = filter.toProto();
         return wanted.getType() == type && !filter.equals(Filter.ALL) ? wanted.getExpression() : "";

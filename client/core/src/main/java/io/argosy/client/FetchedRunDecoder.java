@@ -7,15 +7,17 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Lazily decodes the messages of a fetched run, which is a range of one stored batch. Not thread-safe. */
+/**
+ * Lazily decodes a {@link FetchedRun}, which is a range of consecutive messages from one stored batch. Not thread-safe.
+ */
 abstract class FetchedRunDecoder {
 
     private static final byte PUBLISH = 1;
     private static final byte PUBLISH_VERSION = 1;
 
     /**
-     * The positions in a PUBLISH command of the message count (2 bytes) and of the table that holds the length (4) and
-     * tag hash (4) of each message.
+     * Byte positions in a stored PUBLISH log entry. The first is that of the 2-byte message count. The second is that
+     * of the message table, which has a 4-byte length and a 4-byte tag hash for each message.
      */
     private static final int PUBLISH_COUNT_AT = 34;
 
@@ -31,7 +33,7 @@ abstract class FetchedRunDecoder {
         }
     }
 
-    /** Validates the run's bytes and returns a decoder for them. */
+    /** Validates the bytes of a fetched range of messages, and returns a decoder for them. */
     static FetchedRunDecoder of(FetchedRun run, QueueRef queue) throws CorruptRunException {
         ByteBuffer payload = run.payload();
         byte kind = payload.remaining() > 1 ? payload.get(payload.position()) : 0;
@@ -42,7 +44,7 @@ abstract class FetchedRunDecoder {
         };
     }
 
-    /** Returns the next {@code count} messages, or fewer if the run ends. */
+    /** Returns the next {@code count} messages, or fewer if the fetched range has no more. */
     abstract List<ReceivedMessage> next(int count);
 
     private static FetchedRunDecoder compact(FetchedRun run, QueueRef queue) throws CorruptRunException {

@@ -122,7 +122,10 @@ public record GroupDescription(String name, Settings settings, List<Progress> qu
                 group.getClientIdsList());
     }
 
-    /** Returns three hours for older brokers, which report no timeout and grant that to every push consumer. */
+    /**
+     * Converts the acknowledgement timeout that a broker reports. Older brokers report none and always allow three
+     * hours, so three hours is returned for them.
+     */
     private static Duration ackTimeout(long millis) {
         return millis == 0 ? LeaseRenewal.TOTAL_MAX : Duration.ofMillis(millis);
     }

@@ -20,12 +20,15 @@ import org.slf4j.LoggerFactory;
  * The messages of a lost response are never registered here, so their leases expire and the broker redelivers them.
  * Thread-safe.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // whenComplete handles both outcomes.
+@SuppressWarnings("FutureReturnValueIgnored") // The unused future's whenComplete callback handles failures.
 final class LeaseRenewer implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(LeaseRenewer.class);
 
-    /** Short enough that a request which hangs is retried several times before the leases expire. */
+    /**
+     * The timeout of a renewal request. It is short, so that a request that hangs can be retried several times before
+     * the leases expire.
+     */
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(4);
 
     private static final long RETRY_MILLIS = 250;
@@ -96,7 +99,10 @@ final class LeaseRenewer implements AutoCloseable {
         }
     }
 
-    /** Renews leases of one topic in one broker group, and retries until the next round takes over. */
+    /**
+     * Renews the leases of messages of one topic in one broker group. Retries after a failure until the next periodic
+     * renewal is due.
+     */
     private void renew(List<Lease> candidates, long nextRoundNanos) {
         List<Lease> leases = candidates.stream().filter(this::holds).toList();
         if (leases.isEmpty() || link.nanoTime() - nextRoundNanos >= 0) {

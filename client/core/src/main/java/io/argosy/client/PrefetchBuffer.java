@@ -245,9 +245,9 @@ final class PrefetchBuffer implements QueueReader, AutoCloseable {
     }
 
     /**
-     * Prefetches one queue. Guarded by the lock. A reader waits for one event at a time, either a response or the end
-     * of a pause. Each wait has a turn number, and events of earlier turns are discarded, so nothing is read twice and
-     * a canceled request is never awaited.
+     * Prefetches one queue. Guarded by the buffer's lock. A prefetcher waits for one event at a time: a response or the
+     * end of a pause. Each wait gets a new number, called its turn, and an event that carries an older number is
+     * discarded. This prevents reading messages twice and waiting for a canceled request.
      */
     private abstract class QueuePrefetcher {
         final QueueRef queue;
@@ -294,7 +294,10 @@ final class PrefetchBuffer implements QueueReader, AutoCloseable {
         /** Returns whether this queue has buffered enough, regardless of the shared limit. */
         abstract boolean full();
 
-        /** Sends the next read request, whose response belongs to the given turn. */
+        /**
+         * Sends the next read request. The response is tagged with {@code turn}, a number by which outdated responses
+         * are recognized.
+         */
         abstract void sendRequest(int turn);
 
         /** Removes messages from the buffer, which must not be empty. */
@@ -318,7 +321,10 @@ final class PrefetchBuffer implements QueueReader, AutoCloseable {
             return ++turn;
         }
 
-        /** Runs the action under the lock if the event belongs to the turn that this reader is waiting for. */
+        /**
+         * Runs the action under the lock, unless the event is outdated. An event is outdated if {@code forTurn} is not
+         * the number of this reader's current wait.
+         */
         void arrived(int forTurn, Runnable action) {
             lock.lock();
             try {
@@ -491,7 +497,8 @@ final class PrefetchBuffer implements QueueReader, AutoCloseable {
 
         private List<ReceivedMessage> expand(BufferedRun run, int count, long from, int seenRestarts) {
             if (!run.fetched.payload().hasRemaining()) {
-                return List.of(); // The messages were redriven to another consumer group.
+                // Skip these messages: they are dead-letter messages that were resent for another consumer group only.
+                return List.of();
             }
             try {
                 FetchedRunDecoder messages = run.messages;
@@ -507,7 +514,8 @@ final class PrefetchBuffer implements QueueReader, AutoCloseable {
                 readAgain(from, seenRestarts, e);
                 return List.of();
             } catch (LinkageError e) {
-                // Decompression may need a library that is not on the class path. The position has already advanced.
+                // Decompression fails if its library is not on the class path. The position has already moved past
+                // these messages, so rewind to avoid skipping them.
                 readAgain(from, seenRestarts, e);
                 return List.of();
             }
@@ -531,7 +539,7 @@ final class PrefetchBuffer implements QueueReader, AutoCloseable {
             });
         }
 
-        /** A buffered run, which one or more polls consume. */
+        /** A fetched range of consecutive messages, which stays in the buffer until polls have returned all of them. */
         private static final class BufferedRun {
             final FetchedRun fetched;
             /** The number of messages not yet polled. */
@@ -545,7 +553,10 @@ final class PrefetchBuffer implements QueueReader, AutoCloseable {
                 this.left = fetched.count();
             }
 
-            /** A run that was redriven to another consumer group has no payload, but takes memory too. */
+            /**
+             * Returns the memory that this range of messages counts for. The result is positive even without a payload,
+             * which is the case for dead-letter messages that were resent for another consumer group only.
+             */
             int bytes() {
                 return Math.max(RUN_BYTES_MIN, fetched.payload().remaining());
             }

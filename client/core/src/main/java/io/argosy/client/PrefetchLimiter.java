@@ -7,17 +7,22 @@ import java.util.function.IntConsumer;
 import java.util.function.LongSupplier;
 
 /**
- * Decides when a push consumer may request messages, and how many. Receives that must wait are served in order of
- * arrival. Thread-safe.
+ * Decides when a push consumer may request messages, and how many. Receive requests that must wait are served in order
+ * of arrival. Thread-safe.
  *
- * <p>Two limits apply. The <em>cache limit</em> bounds memory, so it covers the messages held and the space reserved
- * for open receives. The <em>prefetch target</em> leaves a backlog to other consumers: it is the concurrency plus the
- * number of messages finished in the last second. The target covers held messages only, because otherwise a long poll
- * on an idle topic would block the receives of a busy one.
+ * <p>Two limits apply. The <em>cache limit</em> bounds memory. It counts the unprocessed messages and the space
+ * reserved for receive requests in flight.
+ *
+ * <p>The <em>prefetch target</em> keeps one consumer from taking a whole backlog. It equals the number of listener
+ * threads plus the number of messages processed in the last second. It does not count reserved space, because a long
+ * poll on an idle topic would then block the receive requests of a busy topic.
  */
 final class PrefetchLimiter {
 
-    /** The period over which the processing rate is measured, and also the amount of work that is prefetched. */
+    /**
+     * The period over which the processing rate is measured. The consumer prefetches as many messages as it processes
+     * in this period.
+     */
     private static final long WINDOW_NANOS = Duration.ofSeconds(1).toNanos();
 
     /**

@@ -380,7 +380,7 @@ public final class Producer implements AutoCloseable {
     }
 
     /** Opens sessions so that the cluster can send transaction status checks before this producer sends anything. */
-    @SuppressWarnings("FutureReturnValueIgnored") // whenComplete handles both outcomes.
+    @SuppressWarnings("FutureReturnValueIgnored") // The unused future's whenComplete callback handles failures.
     private void openSessions(String topic) {
         client.link().route(topic, options.maxBlock()).whenComplete((route, failure) -> {
             if (failure == null) {

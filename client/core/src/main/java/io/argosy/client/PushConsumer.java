@@ -50,13 +50,14 @@ import org.slf4j.LoggerFactory;
  * is acknowledged or has failed its last attempt. The listener therefore processes different message groups
  * concurrently, and each message group in order.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // whenComplete handles both outcomes.
+@SuppressWarnings("FutureReturnValueIgnored") // The unused future's whenComplete callback handles failures.
 public final class PushConsumer implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(PushConsumer.class);
 
     /**
-     * The maximum number of messages per request. Servers have their own limits; Argosy's is higher for this client.
+     * The maximum number of messages that one receive request asks for. Servers may apply a lower limit. Argosy brokers
+     * allow this client more messages per request than other clients.
      */
     private static final int BATCH_MAX = 128;
 
@@ -161,7 +162,10 @@ public final class PushConsumer implements AutoCloseable {
         private final String brokerGroup;
         private final int number;
 
-        /** The ID that is reused until messages arrive, so that the broker can replay a lost response. */
+        /**
+         * The ID of the current receive attempt. It is reused until messages arrive, so that the broker can resend a
+         * lost response.
+         */
         private String attemptId = UUID.randomUUID().toString();
 
         private int reserved;
@@ -238,8 +242,8 @@ public final class PushConsumer implements AutoCloseable {
             if (closed || link.isClosed()) {
                 return;
             }
-            // Check the route only after a failure: a name server that has just started may omit a healthy broker
-            // group.
+            // Stop receiving from a broker group that has left the topic's route. This is checked only after a failure,
+            // because a name server that has just started may omit a healthy broker group.
             TopicRoute route = routes.get(topic);
             if (route != null && !route.groups().contains(brokerGroup)) {
                 loops.remove(new ReceiveLoopKey(topic, brokerGroup, number));
@@ -260,9 +264,9 @@ public final class PushConsumer implements AutoCloseable {
     }
 
     /**
-     * Returns the batch size to request. An open receive reserves cache space, so large batches could starve some
-     * loops. The batch therefore exceeds the usual size only while all loops together need at most half of the cache,
-     * and it never exceeds one loop's share of the cache.
+     * Returns how many messages to request. Each receive request reserves cache space, so large requests could starve
+     * the other receive loops. A request is therefore larger than usual only if all loops together reserve at most half
+     * of the cache. It never exceeds the cache size divided by the number of loops.
      */
     private int batch() {
         int loopsNow = Math.max(1, loops.size());

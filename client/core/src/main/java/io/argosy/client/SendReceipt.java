@@ -22,7 +22,10 @@ public final class SendReceipt {
 
     private final String transactionId;
 
-    /** Replaces the recall handle and the transaction ID if the message was sent in a compact batch. */
+    /**
+     * Identifies a delayed or transactional message that was sent in a batch. If set, it is used instead of the recall
+     * handle and transaction ID fields.
+     */
     private final @Nullable PendingMessageTicket ticket;
 
     SendReceipt(MessageId id, QueueRef queue, long queueOffset, String recallHandle, String transactionId) {
@@ -82,7 +85,9 @@ public final class SendReceipt {
         return Optional.ofNullable(ticket);
     }
 
-    /** Returns the transaction ID of a half message that has no {@link #ticket}, or otherwise an empty string. */
+    /**
+     * Returns the transaction ID of a transactional message that was sent individually, or otherwise an empty string.
+     */
     String transactionId() {
         return transactionId;
     }

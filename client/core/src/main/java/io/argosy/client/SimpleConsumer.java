@@ -35,12 +35,15 @@ import java.util.concurrent.atomic.AtomicInteger;
  * from the other consumers of the group for its invisible duration. Unless it is acknowledged or
  * {@link #changeInvisible extended} within that time, it is redelivered to any consumer of the group. Thread-safe.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // whenComplete handles both outcomes.
+@SuppressWarnings("FutureReturnValueIgnored") // The unused future's whenComplete callback handles failures.
 public final class SimpleConsumer implements AutoCloseable {
 
     private static final long PAUSE_MILLIS = 50;
 
-    /** How long a receive keeps retrying after its deadline if no replica responds, since another replica may. */
+    /**
+     * How long a receive keeps retrying after its deadline while replicas fail to respond. The extra time lets it reach
+     * a working replica.
+     */
     private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private final ArgosyClient client;

@@ -70,7 +70,10 @@ public final class Together {
     private volatile long firstSentNanos;
     private volatile boolean maybeStored;
 
-    /** Whether {@link #outputs} came from a stale route and were never stored, so that they can be rebuilt. */
+    /**
+     * Whether the prepared request ({@link #outputs}) was rejected because it used a stale route. Nothing was stored in
+     * that case, so the request can be rebuilt.
+     */
     private volatile boolean misrouted;
 
     private record MessageToAck(String group, ReceivedMessage message) {}
@@ -155,8 +158,9 @@ public final class Together {
     }
 
     /**
-     * Reports an unknown outcome if an earlier attempt may have stored the messages. An invalid receipt handle within
-     * the deduplication window is definite, because a stored attempt would have been recognized as a duplicate.
+     * Returns the exception for a failed atomic send. If an earlier attempt may have stored the messages, the result is
+     * an unknown outcome. The exception to this is "invalid receipt handle" within the deduplication window: it proves
+     * that nothing was stored, because the broker would have recognized the retry as a duplicate.
      */
     private RuntimeException reportedFailure(RuntimeException failure) {
         boolean known = origin.link.nanoTime() - firstSentNanos < DEDUP_WINDOW.toNanos();

@@ -11,7 +11,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Runs the application's {@link TransactionChecker} for each status check, and sends its decision to the cluster. */
-@SuppressWarnings("FutureReturnValueIgnored") // whenComplete handles both outcomes.
+@SuppressWarnings("FutureReturnValueIgnored") // The unused future's whenComplete callback handles failures.
 final class TransactionCheckRunner implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(TransactionCheckRunner.class);

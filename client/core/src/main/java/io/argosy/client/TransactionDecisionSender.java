@@ -30,9 +30,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Sends commit and rollback decisions to the cluster. A single decision is sent immediately. Decisions are batched
- * while the maximum number of requests to their broker group is in flight, and when they come from the callbacks of one
- * sent batch. Thread-safe.
+ * Sends commit and rollback decisions to the cluster. A decision is normally sent immediately. Decisions share a
+ * request in two cases: the maximum number of requests to their broker group is already in flight, or they are made in
+ * the send callbacks of one batch. Thread-safe.
  */
 final class TransactionDecisionSender {
 
@@ -40,7 +40,8 @@ final class TransactionDecisionSender {
     private static final int ENDS_MAX = 1024;
 
     /**
-     * The brokers' limit per request. If all decisions of a batch arrive in one request, the batch is released whole.
+     * The maximum number of decisions that brokers accept in one request. If one request commits all messages of a
+     * batch, the broker can make them visible as one batch.
      */
     private static final int TICKETS_MAX = 10_000;
 
@@ -81,7 +82,10 @@ final class TransactionDecisionSender {
                 .add(request, request.getTopic().getName());
     }
 
-    /** Ends the transaction of a message that was sent in a compact batch. */
+    /**
+     * Commits or rolls back a transactional message that was sent in a batch. The ticket identifies the message to the
+     * broker.
+     */
     CompletableFuture<Void> end(QueueRef queue, PendingMessageTicket ticket, boolean commit) {
         return byTickets
                 .computeIfAbsent(queue.group(), TicketDecisionQueue::new)
@@ -158,7 +162,10 @@ final class TransactionDecisionSender {
         }
     }
 
-    /** Sends decisions as ranges of tickets. The response lists only the failures. */
+    /**
+     * Sends the decisions for messages that were sent in batches. Such messages have consecutive numbers (tickets), so
+     * a request lists ranges of numbers. The response lists only the failures.
+     */
     private final class TicketDecisionQueue extends DecisionQueue<Decision> {
 
         TicketDecisionQueue(String brokerGroup) {
@@ -303,7 +310,7 @@ final class TransactionDecisionSender {
                 end.result.complete(null);
             } else if (i < results.size()
                     && results.get(i).getCode() == Code.TOO_MANY_REQUESTS
-                    && again.size() + 1 < ends.size()) { // Each retry is smaller, so this terminates.
+                    && again.size() + 1 < ends.size()) { // Each retry has fewer decisions, so the retries end.
                 again.add(end);
             } else {
                 end.result.completeExceptionally(

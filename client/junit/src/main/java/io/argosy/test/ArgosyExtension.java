@@ -37,19 +37,21 @@ final class ArgosyExtension
     private static final Namespace NAMESPACE = Namespace.create(ArgosyExtension.class);
 
     /**
-     * The client of the test constructor that is running on this thread. JUnit resolves constructor parameters in the
-     * class context, which would keep one client, with its consumers, for all tests.
+     * The client that was passed to the test constructor that is running on this thread. It is tracked so that it can
+     * be closed with the test instance. JUnit resolves constructor parameters in the class context, so all tests would
+     * otherwise share one client and its consumers.
      */
     private static final ThreadLocal<@Nullable ArgosyClient> CONSTRUCTING = new ThreadLocal<>();
 
     private final Map<Object, ArgosyClient> clientsOfInstances = Collections.synchronizedMap(new IdentityHashMap<>());
 
     /**
-     * Starts the cluster early: with a per-class instance, this and Spring's context come before {@link #beforeAll}.
+     * Starts the cluster before the test instance is constructed. {@link #beforeAll} would be too late, because with
+     * the per-class lifecycle, JUnit creates the test instance and Spring's context first.
      */
     @Override
     public void preConstructTestInstance(TestInstanceFactoryContext factory, ExtensionContext context) {
-        CONSTRUCTING.remove(); // Left over if a constructor failed.
+        CONSTRUCTING.remove(); // Clear a client that an earlier, failed constructor left behind.
         cluster(context);
     }
 
@@ -104,7 +106,8 @@ final class ArgosyExtension
         }
         ArgosyClient client = cluster.client().build();
         CONSTRUCTING.set(client);
-        // If the constructor fails there is no instance to destroy. Closing a client twice is harmless.
+        // Also close the client with the JUnit context, because a failed constructor leaves no test instance whose
+        // cleanup would close it. Closing a client twice is harmless.
         context.getStore(NAMESPACE).put(client, new CloseableValue(client, client::close));
         return client;
     }

@@ -19,8 +19,8 @@ final class TestClusterPool {
     private Optional<ArgosyCluster> shared = Optional.empty();
 
     /**
-     * The ports of all shared clusters, which stay claimed between clusters. Spring contexts that are cached for later
-     * classes keep these endpoints, and must not reach another process's cluster there.
+     * The ports of the shared cluster, which stay reserved when that cluster is replaced. Spring caches contexts with
+     * these addresses for later test classes, so another process must not start a cluster on them.
      */
     private final PortClaim ports = PortClaim.take(1);
 

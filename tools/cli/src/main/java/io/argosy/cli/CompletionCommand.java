@@ -80,7 +80,8 @@ final class CompletionCommand implements Runnable {
     }
 
     private static String script(CommandLine root) {
-        // Options that take a value, but never a name: their completion must not wait for a JVM to start.
+        // Only these options take a name that must be looked up. The script lists all other options with values, so
+        // that completing them does not start a JVM.
         List<String> nameOptions = List.of("--profile", "--group", "-g");
         String others = withSubcommands(root)
                 .flatMap(command -> command.getCommandSpec().options().stream())

@@ -98,7 +98,8 @@ final class GlobalOptionPreprocessor implements IParameterPreprocessor {
         }
         List<String> reordered = new ArrayList<>(rootOptions);
         reordered.addAll(name);
-        // If the name is incomplete or misspelled, the error must be about the name and not about these options.
+        // Pass the options on only to a complete command. If the command name is incomplete or misspelled, the error
+        // must be about that name and not about the options.
         if (command.subcommands().isEmpty()) {
             reordered.addAll(commandOptions);
         }

@@ -199,9 +199,11 @@ public final class BrokerGroupFanOut {
     }
 
     /**
-     * Treats a settings change as complete if the unreachable broker groups can copy it later from the others.
+     * Treats a settings change as complete although some broker groups were unreachable, if they can copy it from the
+     * others later.
      *
-     * @param changedMillis the change's timestamp from the response; 0 if that broker group cannot be copied from
+     * @param changedMillis the change's timestamp from a broker group's response; 0 if the settings cannot be copied
+     *     from that broker group
      */
     public void deferUnreachable(long changedMillis) {
         if (changedMillis != 0) {
@@ -257,7 +259,10 @@ public final class BrokerGroupFanOut {
         return !wanted.isEmpty();
     }
 
-    /** Returns the broker group that issued a recall handle or transaction ID; for invalid text, any that can reject it. */
+    /**
+     * Returns the broker group that issued a recall handle or transaction ID. If the text names no selected broker
+     * group, returns any available one, so that a broker reports the error.
+     */
     public Group issuerOf(AdminClient admin, String handle) {
         List<Group> groups = groups(admin);
         return groups.stream()

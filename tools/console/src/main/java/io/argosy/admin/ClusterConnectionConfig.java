@@ -54,7 +54,7 @@ public record ClusterConnectionConfig(
         default void retrying(String problem) {}
     }
 
-    /** Returns access with the cluster secret and without TLS, as a local cluster accepts it. */
+    /** Returns a configuration for a local cluster, which uses the cluster secret and no TLS. */
     public static ClusterConnectionConfig local(String endpoints, Path secretFile) {
         Tls off = new Tls(false, false, Optional.empty(), Optional.empty(), Optional.empty());
         return new ClusterConnectionConfig(
@@ -68,13 +68,16 @@ public record ClusterConnectionConfig(
                 RetryListener.NONE);
     }
 
-    /** Returns the same access for a server, which prints no progress and whose users do not know the profile. */
+    /**
+     * Returns a copy for use inside a server, such as the console. The copy prints no progress, and its errors do not
+     * mention the CLI profile.
+     */
     public ClusterConnectionConfig unattended() {
         return new ClusterConnectionConfig(
                 endpoints, Optional.empty(), namespace, timeout, secretFile, user, tls, RetryListener.NONE);
     }
 
-    /** Returns the same access for a user, without the cluster secret. */
+    /** Returns a copy that authenticates as the given user instead of with the cluster secret. */
     public ClusterConnectionConfig as(UserCredential credential) {
         return new ClusterConnectionConfig(
                 endpoints, profile, namespace, timeout, Optional.empty(), () -> Optional.of(credential), tls, listener);

@@ -17,8 +17,8 @@ import java.util.function.Supplier;
 
 /**
  * Runs the console's changes on background threads, so that a long command such as a rate-limited redrive outlives its
- * HTTP request. A user can start a command only while holding fewer slots than are free, so one user cannot take all of
- * them.
+ * HTTP request. The number of threads is limited. To keep one user from taking all of them, a user can start a command
+ * only while running fewer commands than there are free threads.
  */
 final class BackgroundChangeRunner implements AutoCloseable {
 

@@ -54,7 +54,8 @@ final class ClusterPoller implements AutoCloseable {
     private static final Duration PAUSE_MAX = Duration.ofSeconds(20);
 
     /**
-     * The status query. It skips consumer groups, because the watcher's repeated samples give better results for them.
+     * The cluster status query. It skips the consumer group checks, because this poller's repeated samples give better
+     * results for them.
      */
     static final DescribeCluster STATUS = new DescribeCluster(false);
 
@@ -148,7 +149,7 @@ final class ClusterPoller implements AutoCloseable {
         }
     }
 
-    /** Polls the cluster once. Runs on the watcher's thread, or directly in tests. */
+    /** Polls the cluster once. Runs on the poller's thread, or directly in tests. */
     void poll() {
         CachedClusterSnapshot old = snapshot;
         boolean hasBroker = false;
@@ -311,7 +312,7 @@ final class ClusterPoller implements AutoCloseable {
         GroupFigures now = row.figures();
         boolean deserted = before.getClients() == 0 && now.getClients() == 0;
         return !before.getTopicsList()
-                        .equals(now.getTopicsList()) // Subscribing to an existing topic adds all its messages at once.
+                        .equals(now.getTopicsList()) // A new subscription adds the topic's old messages to the counts.
                 || now.getDeletedUnread() < before.getDeletedUnread()
                 || (deserted
                         && MessageCounts.of(row.total()).taken()

@@ -412,7 +412,8 @@ final class ConsoleApiHandler {
             ArrayNode past = answer.putArray("past");
             seen.get().past().writeTo(past, known.atMillis(), span);
             if (seen.get().state() != ConsumerGroupHealth.UNKNOWN) {
-                // The watcher may have recorded a newer lag while the queries above ran.
+                // Make the chart end at the lag that this page shows, because the background poller may have recorded a
+                // newer lag in the meantime.
                 past.set(past.size() - 1, seen.get().facts().lag());
             }
         }

@@ -80,8 +80,8 @@ final class ConsoleAuthenticator {
         try {
             var caller = backend.reader().report(new DescribeCaller()).caller();
             if (!caller.getUser().equals(user)) {
-                // The cluster may have authenticated the console's own certificate instead, if the user name cannot be
-                // used in a signature.
+                // Reject the login, because the cluster identified another user. If the entered name cannot be used in
+                // a request signature, the cluster may authenticate the console's own TLS certificate instead.
                 return new ConsoleApiHandler.JsonResponse(403, ConsoleApiHandler.error("there is no such user"));
             }
         } catch (CommandFailure e) {

@@ -111,7 +111,8 @@ final class PagedListJson {
         if (known) {
             node.put("lag", facts.lag())
                     .put("lagSeconds", facts.seen().unread().seconds())
-                    // Messages delivered to consumers that have since left are waiting for redelivery.
+                    // Show 0 messages in flight if no consumer is connected, because those messages are only waiting
+                    // for redelivery.
                     .put(
                             "inFlight",
                             facts.seen().clients() == 0

@@ -23,7 +23,10 @@ public record AdminCalls(ClusterLink link, ClientIdentity identity, Duration tim
 
     private static final long AGAIN_MILLIS = 20;
 
-    /** Name servers normally learn of a change quickly. If they do not, the completed operation still succeeds. */
+    /**
+     * How long an admin operation waits for the name servers' routes to show its change. The operation still succeeds
+     * if this time expires.
+     */
     private static final Duration ROUTE_PATIENCE = Duration.ofSeconds(2);
 
     public AdminCalls withTimeout(Duration other) {
@@ -99,7 +102,10 @@ public record AdminCalls(ClusterLink link, ClientIdentity identity, Duration tim
         return status(code, said.getMessage());
     }
 
-    /** Without a leader, a replica lists only names. Reporting a lag of 0 instead would be wrong. */
+    /**
+     * Returns whether a list response lacks its statistics, as it does while the broker group has no leader. Using such
+     * a response would wrongly report a lag of 0.
+     */
     private static boolean lacksFigures(Message answer) {
         return (answer instanceof ListTopicsResponse topics && topics.getFiguresCount() < topics.getTopicsCount())
                 || (answer instanceof ListGroupsResponse groups && groups.getFiguresCount() < groups.getGroupsCount());

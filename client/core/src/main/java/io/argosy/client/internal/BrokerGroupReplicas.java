@@ -17,14 +17,15 @@ import org.jspecify.annotations.Nullable;
 final class BrokerGroupReplicas {
 
     /**
-     * The number of unanswered leader lookups, at 500 ms each, after which the group counts as down. After a power
-     * failure, connections appear open for much longer. With a lower limit, a group that has just started on a busy
-     * machine would count as down, and its messages would be duplicated in another group.
+     * The number of unanswered leader lookups, at 500 ms each, after which the broker group counts as down. Lookups are
+     * counted because a connection to a powered-off machine appears open for much longer. A lower limit would mistake a
+     * slowly starting broker group for a failed one, and the failover would duplicate messages.
      */
     private static final int UNANSWERED_MAX = 10;
 
     /**
-     * An upper bound on the duration of an election. It is needed because replicas without power refuse no connection.
+     * How long the broker group may have no leader before the client assumes that it has lost its majority. Counting
+     * refused connections is not enough, because a powered-off machine does not refuse connections.
      */
     private static final long ELECTION_NANOS_MAX = TimeUnit.SECONDS.toNanos(10);
 
@@ -54,7 +55,10 @@ final class BrokerGroupReplicas {
         return replicas;
     }
 
-    /** Returns the highest compact batch version that a replica has reported, or 0 before the first report. */
+    /**
+     * Returns the highest version of the batch format that a replica has reported to support, or 0 before the first
+     * report.
+     */
     int batchVersion() {
         return batchVersion;
     }
@@ -122,7 +126,8 @@ final class BrokerGroupReplicas {
             if (replica.getReplicaId() == view.getLeaderId()
                     && !replica.getClientAddress().isEmpty()) {
                 HostPort address = HostPort.parse(replica.getClientAddress());
-                // Shortly after a crash, the other replicas still name the leader whose connection this client lost.
+                // Ignore a reported leader whose connection is broken, because the other replicas still name a crashed
+                // leader for a short time.
                 leader = connections.isBroken(address) ? null : address;
             }
         }

@@ -42,7 +42,7 @@ import org.slf4j.LoggerFactory;
  * telemetry stream that is reopened after failures, a heartbeat every 10 s, and a termination notice. No operation
  * waits for a session: the client uses defaults until the server's settings arrive. Thread-safe.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // whenComplete handles both outcomes.
+@SuppressWarnings("FutureReturnValueIgnored") // The unused future's whenComplete callback handles failures.
 public final class BrokerSessions implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(BrokerSessions.class);
@@ -165,7 +165,7 @@ public final class BrokerSessions implements AutoCloseable {
         streams.values().forEach(GroupSession::end);
     }
 
-    /** Converts the access points to the protocol's endpoints. */
+    /** Converts the configured bootstrap addresses to the protocol's {@code Endpoints} message. */
     static Endpoints accessPoint(ClientSettings settings) {
         boolean literal = settings.accessPoints().stream()
                 .allMatch(point -> IPV4.matcher(point.host()).matches());

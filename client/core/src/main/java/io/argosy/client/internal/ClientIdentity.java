@@ -28,10 +28,16 @@ public final class ClientIdentity {
     /** How long a signature is reused. Servers tolerate hours of clock skew, so signing each call gains nothing. */
     private static final long SIGNATURE_MILLIS = 60_000;
 
-    /** The language header of a client that chooses queues and processes the messages of a response in order. */
+    /**
+     * The value of the language header that tells brokers that this client chooses queues itself and processes the
+     * messages of a response in order.
+     */
     private static final String IN_ORDER = "JAVA";
 
-    /** The language header of a client that gets one message per message group, from many groups at once. */
+    /**
+     * The value of the language header that tells brokers that this client processes the messages of a response
+     * concurrently. Brokers then put at most one message of each message group in a response.
+     */
     private static final String CONCURRENT = "ARGOSY";
 
     private final String clientId;

@@ -225,8 +225,9 @@ public final class ClusterLink implements AutoCloseable {
     }
 
     /**
-     * Returns whether the broker group accepts compact batches of version 2. This becomes true shortly after the
-     * group's first route, or seconds after its feature level is raised, and then stays true. The check is cheap.
+     * Returns whether the broker group accepts version 2 of the batch format. The client learns this shortly after it
+     * first sees the broker group in a route, or seconds after the group's feature level is raised. Once true, the
+     * result stays true. The check is cheap.
      */
     public boolean takesBatchVersion2(String group) {
         return leaders.batchVersion(group) >= CompactBatch.VERSION_2;

@@ -193,7 +193,10 @@ public final class FetchStreamClient implements AutoCloseable {
         return CHECK_NANOS;
     }
 
-    /** Returns whether the stream is overdue. At least one long poll must be answered when its wait time ends. */
+    /**
+     * Returns whether the server has been silent for too long. Even without new messages, a healthy server responds
+     * when a long poll's wait time ends.
+     */
     private boolean isUnresponsive(Stream current) {
         long patienceNanos = longestWaitNanos + link.settings().requestTimeout().toNanos();
         return link.nanoTime() - current.waitingNanos >= patienceNanos;

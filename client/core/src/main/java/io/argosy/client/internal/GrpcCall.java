@@ -137,7 +137,8 @@ final class GrpcCall<Q, R> {
             state = State.LEFT;
             open.cancel(status.getDescription(), status.getCause());
         });
-        steps.execute(() -> state = State.LEFT); // Covers a call that never started.
+        // Set the final state separately, because the step above is skipped if the call never started.
+        steps.execute(() -> state = State.LEFT);
         events.executeLater(() -> over(status));
         link.later(0, events::drain);
     }

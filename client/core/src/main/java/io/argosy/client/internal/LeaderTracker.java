@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  * are asked whether it is still the leader ({@link UnresponsiveLeaderDetector}). In addition, each group is polled every 5 s, to
  * detect membership changes and leader changes that break no connection.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // whenComplete handles both outcomes.
+@SuppressWarnings("FutureReturnValueIgnored") // The unused future's whenComplete callback handles failures.
 final class LeaderTracker {
 
     private static final Logger log = LoggerFactory.getLogger(LeaderTracker.class);
@@ -139,8 +139,9 @@ final class LeaderTracker {
     }
 
     /**
-     * Asks another replica for the leader. An unresponsive follower is kept, because it may only be waiting for a
-     * forwarded request, as any other replica would.
+     * Asks another replica who the leader is, because the server {@code silent} does not respond. The client keeps
+     * using a silent follower: it may only be waiting for the leader's response to a forwarded request, and any other
+     * follower would wait too.
      */
     void askOthers(String name, HostPort silent) {
         group(name)

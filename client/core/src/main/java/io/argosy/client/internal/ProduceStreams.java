@@ -59,16 +59,16 @@ public final class ProduceStreams implements AutoCloseable {
         /**
          * Called when the batch is stored.
          *
-         * @param baseOffset the offset of the first message, or its ticket if it is delayed or transactional; -1 if it
-         *     is no longer known
+         * @param baseOffset the offset of the first message, or -1 if it is no longer known. Delayed and transactional
+         *     messages have no offset yet, so for them this is the number (ticket) that the broker assigned instead.
          * @param topicId the topic's ID in the broker group, for delayed and transactional messages
          * @param untouched whether the first attempt succeeded, so that no stream still reads the batch's arrays
          */
         void stored(long baseOffset, int topicId, boolean untouched);
 
         /**
-         * Follows {@link #stored} on the same thread, after all batches of the response have their outcome, so that they
-         * can be completed together.
+         * Called once all batches of a response have had their outcome reported, on the same thread as {@link #stored}.
+         * This lets the callback complete those batches together.
          */
         default void responseEnded() {}
 
@@ -397,8 +397,8 @@ public final class ProduceStreams implements AutoCloseable {
                     }
                 }
             } finally {
-                // Report even after a malformed outcome, because no other code knows the batches that were settled
-                // before it.
+                // Report the outcomes collected so far even if a later one was malformed. Their batches are no longer
+                // tracked, so their senders would otherwise wait forever.
                 reports.forEach(Runnable::run);
                 stored.forEach(BatchCallback::responseEnded);
             }

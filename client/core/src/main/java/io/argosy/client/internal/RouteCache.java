@@ -18,14 +18,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Caches topic routes, and refreshes them every 30 s and whenever a topic gains queues. Thread-safe. */
-@SuppressWarnings("FutureReturnValueIgnored") // whenComplete handles both outcomes.
+@SuppressWarnings("FutureReturnValueIgnored") // The unused future's whenComplete callback handles failures.
 final class RouteCache {
 
     private static final Logger log = LoggerFactory.getLogger(RouteCache.class);
 
     private static final Duration REFRESH = Duration.ofSeconds(30);
 
-    /** The minimum interval between refreshes for new queues, of which name servers learn shortly after producers. */
+    /**
+     * The minimum interval between route refreshes after a broker has reported new queues. Several refreshes may be
+     * needed, because name servers learn of new queues slightly later than producers do.
+     */
     private static final long AGAIN_NANOS = Duration.ofMillis(200).toNanos();
 
     private final ClusterLink link;
@@ -131,7 +134,8 @@ final class RouteCache {
         if (known == null || known.queues(group) == count) {
             queueCounts.put(key, new ReportedQueueCount(count, now));
         } else if (before == null || now - before.askedNanos >= AGAIN_NANOS) {
-            // Record the route's count, so that refreshes continue until the route matches the reported count.
+            // Remember the cached route's queue count instead of the broker's, so that the next report triggers another
+            // refresh if the route is still outdated.
             queueCounts.put(key, new ReportedQueueCount(known.queues(group), now));
             refresh(topic);
         }

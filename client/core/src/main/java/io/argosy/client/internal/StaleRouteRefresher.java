@@ -16,7 +16,7 @@ import java.util.function.Supplier;
  * created again, or restored, can be in another broker group. Name servers learn of that shortly after the brokers, so
  * the lookup is repeated for about three seconds. Thread-safe.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // whenComplete handles both outcomes.
+@SuppressWarnings("FutureReturnValueIgnored") // The unused future's whenComplete callback handles failures.
 public final class StaleRouteRefresher {
 
     /** The pause before each lookup. */
@@ -86,8 +86,9 @@ public final class StaleRouteRefresher {
     }
 
     /**
-     * Refreshes the route after each of the pauses, for a consumer. A consumer cannot count on a second rejection,
-     * because a broker that may create the topic lets the next receive wait for it.
+     * Refreshes a topic's route several times over about three seconds, after a consumer's request was rejected. The
+     * consumer cannot rely on a second rejection to trigger another refresh, because a broker that auto-creates topics
+     * makes the next receive wait for the topic instead of rejecting it.
      */
     public void watch(String topic) {
         if (watched.add(topic)) {

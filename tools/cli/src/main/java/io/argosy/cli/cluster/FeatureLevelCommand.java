@@ -28,7 +28,10 @@ import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code argosy raft features}: shows, holds or raises the feature level of each broker group. */
+/**
+ * {@code argosy raft features}: shows, caps or raises the feature level of each broker group. The feature level
+ * determines which newer broker features are enabled.
+ */
 @Command(
         name = "features",
         description = {
@@ -83,7 +86,10 @@ final class FeatureLevelCommand extends MultiBrokerGroupCommand {
         return new GroupStatus(admin.describe(group), admin.describeAll(group));
     }
 
-    /** Sets the hold on every reachable replica. One replica is enough to hold the level, but all must release it. */
+    /**
+     * Caps the broker group's feature level, by sending the cap to every reachable replica. One replica with the cap
+     * keeps the level from rising, so the cap must later be removed from all of them.
+     */
     private static void hold(AdminClient admin, Group group, int level) {
         CommandFailure.usageIf(
                 level < Feature.LEVEL_FIRST, "--hold must be a feature level, " + Feature.LEVEL_FIRST + " or more");

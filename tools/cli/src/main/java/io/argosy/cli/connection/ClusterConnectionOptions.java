@@ -81,7 +81,7 @@ public final class ClusterConnectionOptions extends OutputOptions implements Clu
             description = "Profile to read connection options from. With this option, the ARGOSY_* connection"
                     + " variables are ignored (default: $ARGOSY_PROFILE, then the profile selected with 'argosy"
                     + " profile use')")
-    @SuppressWarnings("UnusedVariable") // Read through picocli by Defaults.
+    @SuppressWarnings("UnusedVariable") // ConnectionDefaults reads this option through picocli.
     private @Nullable String profile;
 
     private @Nullable ConnectionDefaults defaults;

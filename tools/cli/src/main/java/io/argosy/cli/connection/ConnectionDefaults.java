@@ -16,8 +16,8 @@ import picocli.CommandLine.Model.OptionSpec;
 public final class ConnectionDefaults implements OptionDefaults {
 
     /**
-     * For each profile option, the explicit options that suppress it. The profile's value would otherwise override
-     * them, or belong to another user.
+     * Maps a profile option to the explicitly given options that make the CLI ignore it. For example, an explicit user
+     * disables the profile's secret files, which would take precedence or belong to another user.
      */
     private static final Map<String, List<String>> SUPPRESSED_BY = Map.of(
             "secret-file", List.of("user", "tls-certificate"),

@@ -17,9 +17,10 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Stores a user's connection profiles, as one NAME.yaml file each in one directory. Two more files each hold a profile
- * name. {@code chosen} names the profile that the user selected, which never falls back to the defaults.
- * {@code started} names a locally started cluster, and applies only while that cluster runs and no profile is chosen.
+ * Stores a user's connection profiles in one directory, as one NAME.yaml file each. Two more files select the default
+ * profile. The file {@code chosen} names the profile that the user selected; commands never fall back from it to the
+ * default address. The file {@code started} names the profile of a locally started cluster, and applies only while that
+ * cluster runs and the user has selected no profile.
  *
  * <p>All methods throw {@link CommandFailure} if a file cannot be read or written.
  */

@@ -25,7 +25,7 @@ public abstract class RootCommandOptions implements OptionDefaults.Source {
     private @Nullable Path userSecretFile;
 
     @Option(names = "--profile", paramLabel = "NAME", description = "Profile to read connection options from")
-    @SuppressWarnings("UnusedVariable") // Read through picocli by Defaults.
+    @SuppressWarnings("UnusedVariable") // ConnectionDefaults reads this option through picocli.
     private @Nullable String profile;
 
     protected RootCommandOptions(CliEnvironment surroundings) {

@@ -55,9 +55,8 @@ public final class GroupPauseCheck {
                             LocalDateTime.now(ZoneId.systemDefault()).toLocalDate(),
                             ZoneId.systemDefault()));
         } catch (CommandFailure | ArgosyException e) {
-            return Optional
-                    .empty(); // Consuming works without the admin ports and the secret, so this failure is not an
-            // error.
+            // Ignore the failed check, because consuming works without the admin ports and the cluster secret.
+            return Optional.empty();
         }
     }
 

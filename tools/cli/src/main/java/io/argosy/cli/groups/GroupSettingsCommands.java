@@ -238,7 +238,10 @@ final class GroupSettingsCommands {
         }
     }
 
-    /** Names the settings in {@link ConfigureGroup#text} that remoting consumers ignore. They use only attempts and delays that an operator set. */
+    /**
+     * Returns a note that lists the consumer group settings that do not apply to consumers using RocketMQ's remoting
+     * protocol. Delivery attempts and retry delays apply to them only if an operator set those explicitly.
+     */
     static String remotingNote(GroupSettingsInfo settings) {
         return "these settings do not apply to remoting consumers: "
                 + (settings.getOwn().getAttempts() == 0

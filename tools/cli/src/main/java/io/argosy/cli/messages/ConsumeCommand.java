@@ -56,8 +56,8 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
     private static final long PAUSE_ANSWER_NANOS = Duration.ofSeconds(3).toNanos();
 
     /**
-     * The maximum batch size when receiving for a consumer group. It is small, because unprinted messages must be
-     * returned.
+     * The maximum batch size when receiving for a consumer group. It is small, because messages that are received but
+     * not printed must be handed back to the broker.
      */
     private static final int RECEIVE_MAX = 32;
 

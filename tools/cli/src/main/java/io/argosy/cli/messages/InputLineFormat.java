@@ -89,7 +89,7 @@ interface InputLineFormat {
          *
          * @param end the delimiter after the field; empty for the last field, which takes the rest of the line
          */
-        @SuppressWarnings("ArrayRecordComponent") // read only, never compared
+        @SuppressWarnings("ArrayRecordComponent") // The array is only read, and records are never compared.
         private record Field(MessageField part, byte[] end) {}
 
         private static TemplateFormat parse(String text) {

@@ -30,7 +30,7 @@ final class InputLineReader implements AutoCloseable {
      * @param bytes the content without the line terminator, truncated if the line is too long
      * @param sizeBytes the length of the line before truncation
      */
-    @SuppressWarnings("ArrayRecordComponent") // read only, never compared
+    @SuppressWarnings("ArrayRecordComponent") // The array is only read, and records are never compared.
     record Line(long number, long lastNumber, byte[] bytes, long sizeBytes) {
 
         Line(long number, byte[] bytes, long sizeBytes) {

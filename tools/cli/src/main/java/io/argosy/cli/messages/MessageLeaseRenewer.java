@@ -27,8 +27,8 @@ final class MessageLeaseRenewer implements AutoCloseable {
     private final ScheduledExecutorService renewal =
             Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("renewal"));
     /**
-     * The unsettled messages. Guarded by {@code this}, as are renewals and acknowledgements, because each renewal
-     * invalidates the previous receipt handle.
+     * The received messages that are not yet acknowledged or handed back. Guarded by {@code this}. Renewals and
+     * acknowledgements hold the same lock, because each renewal invalidates the previous receipt handle.
      */
     private List<ReceivedMessage> held = List.of();
 

@@ -189,8 +189,8 @@ public final class DevClusterCommand implements Runnable {
                 for (String scripts : List.of("scripts", "bin")) {
                     Path script = folder.resolve(scripts).resolve("argosy");
                     if (Files.isExecutable(script) && Files.isRegularFile(script)) {
-                        return script.toString(); // An absolute path, because another terminal may have another working
-                        // directory.
+                        // Return an absolute path, because another terminal may have another working directory.
+                        return script.toString();
                     }
                 }
             }

@@ -112,7 +112,8 @@ public final class AccessControlCommands {
                     "the list of missing permissions overflowed, so clients may lack permissions that it does"
                             + " not show. Reset the list with 'argosy acl missing --forget' and let all clients run for"
                             + " a while. Alternatively, add" + anyway);
-            // Anyone can send unknown access keys, so they must not prevent enabling access control.
+            // Only warn about clients with unknown access keys. Anyone can send such a key, so it must not prevent an
+            // operator from enabling access control.
             if (missing.size() < counted.rights().size()) {
                 common.note("warning: some clients use access keys that belong to no user. These clients are rejected"
                         + " from now on; 'argosy acl missing' lists their addresses");

@@ -76,7 +76,7 @@ final class ClusterSettingsEditor {
         /** Encrypts a user's secret for storage in the settings. */
         ByteString seal(byte[] userSecret) {
             if (settings.getUsersList().stream().allMatch(user -> user.getSecretsCount() == 0)) {
-                settings.clearLockedKeys(); // No stored secret needs the old encryption keys.
+                settings.clearLockedKeys(); // No user has a stored secret, so the old encryption keys can be discarded.
             }
             ByteString next = sealing.seal(settings, userSecret);
             sealed.add(next);
@@ -243,7 +243,8 @@ final class ClusterSettingsEditor {
     /** Applies the edit, and waits briefly until all replicas have the new settings. */
     ClusterSettings change(SettingsEdit edit) {
         long startNanos = System.nanoTime();
-        // The edited settings by original settings. A leader may commit any of them and fail before it responds.
+        // Maps the settings that each attempt read to the edited settings that it sent. A retry uses this to recognize
+        // an edit that a leader committed without responding.
         Map<ClusterSettings, ClusterSettings> sent = new HashMap<>();
         Set<ByteString> sealed = new HashSet<>();
         Optional<CommandFailure> failure = Optional.empty();
@@ -296,8 +297,9 @@ final class ClusterSettingsEditor {
     }
 
     /**
-     * Fails if the change adds tenant limits that some broker group cannot enforce. The home group checks only its own
-     * feature level, and not at all if it runs an older version.
+     * Fails if the change adds per-tenant limits that some broker group is too old to enforce. The CLI must check this,
+     * because the broker group that commits the change checks only its own feature level, and older versions check
+     * nothing.
      */
     private static void requireEnforced(ClusterSettings before, ClusterSettings next, List<BrokerGroupCopy> parts) {
         if (!ClusterSettingsValidator.addsTenantLimits(before, next)) {
@@ -381,8 +383,9 @@ final class ClusterSettingsEditor {
     }
 
     /**
-     * Commits the move at the current home. If that home has no leader, commits it at the new home instead, whose
-     * higher era takes precedence.
+     * Commits the change of the home broker group, which is the group that handles all settings changes. The current
+     * home commits it if it has a leader. Otherwise the new home does, and its copy wins because it has a higher era
+     * (an epoch number).
      */
     private boolean handOver(Group home, Group next, SettingsTable moved, OptionalLong changed) {
         try {

@@ -49,8 +49,9 @@ public record ConfigureGroup(ConfigureGroupRequest request) implements ClusterCh
         each.deferUnreachable(settings.getOwn().getChangedMillis());
         if (request.equals(
                 ConfigureGroupRequest.newBuilder().setName(name).setCreate(true).build())) {
-            each.ignoreUnreachable(); // There are no settings to copy, and the first consumer creates the
-            // group in an unreachable broker group.
+            // A consumer group with default settings need not be created in unreachable broker groups, because
+            // its first consumer creates it there.
+            each.ignoreUnreachable();
         }
         if (request.hasAttempts() || request.hasDelays() || request.hasIfAllFail()) {
             warnIfAttemptsEndBeforeBackoff(each, settings);

@@ -45,7 +45,7 @@ public final class MembershipOperations {
     private static final List<String> TRANSIENT =
             List.of("TERM_NOT_OPEN", "CHANGE_UNDER_WAY", "TRANSFER_UNDER_WAY", "NOT_HEARD_YET");
     /**
-     * Rejection reasons that leave open whether the replica exists: no reason, UNKNOWN_REPLICA itself, and the reasons
+     * The rejection reasons that can occur when the replica ID is unknown: none given, UNKNOWN_REPLICA, and the reasons
      * that the leader checks before it looks up the replica.
      */
     private static final List<String> MAY_HIDE_UNKNOWN =
@@ -119,7 +119,8 @@ public final class MembershipOperations {
 
         /** Returns the leader's response, or empty if a retry showed that an earlier attempt had applied the change. */
         Optional<T> run(AdminClient admin, Group group) {
-            // With a separate wait time, such as for a replica to catch up, each attempt gets the full request timeout.
+            // All attempts normally share one request timeout. If the policy has its own time limit, such as for a
+            // replica to catch up, each attempt gets a full request timeout.
             return policy.atMost.equals(admin.timeout())
                     ? admin.inOneTimeout(() -> repeat(admin, group))
                     : repeat(admin, group);

@@ -181,9 +181,9 @@ public record UndoDeletion(
     }
 
     /**
-     * Without {@code --id}, the command restores the latest deletion. After a {@code --replace}, that is the one just
-     * replaced, so a retry would reverse the first call. The state is recognized by the current holder of the name
-     * being older than that deletion.
+     * Rejects a repeated {@code undelete --replace}, which would reverse the first one. Without {@code --id}, the
+     * command restores the latest deletion, and that is now the resource that the first command replaced. A repetition
+     * is detected because the resource that has the name now is older than that deletion.
      *
      * @param deleted all deletions of the name, newest first
      */
@@ -257,8 +257,8 @@ public record UndoDeletion(
     }
 
     /**
-     * Reports the broker groups whose deletion was not restored. A deletion that completed later, or under a wrong
-     * clock, looks like a separate deletion.
+     * Tells the user about broker groups in which the resource stays deleted. Deletions are matched across broker
+     * groups by time, so one that completed late or under a wrong clock is not restored with the others.
      */
     private void sayWhatStaysDeleted(BrokerGroupFanOut each, String where) {
         if (!where.isEmpty()) {

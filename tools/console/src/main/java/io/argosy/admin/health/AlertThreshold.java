@@ -10,7 +10,10 @@ public enum AlertThreshold {
     CONNECTIONS_SHARE(0.9, "ArgosyConnectionsNearlyFull"),
     REQUEST_MEMORY_SHARE(0.9, "ArgosyClientMemoryFull"),
     ANSWER_MEMORY_SHARE(0.9, "ArgosyClientMemoryFull"),
-    /** The threshold for a single use of the working memory, which is capped at half of the total. */
+    /**
+     * The fraction of a broker's working memory that one kind of use may take before the alert fires. The broker caps
+     * each kind of use at half of that memory.
+     */
     HELD_MEMORY_USE_SHARE(0.45, "ArgosyHeldMemoryFull"),
     HELD_MEMORY_SHARE(0.9, "ArgosyHeldMemoryFull"),
     /** The minimum fraction of free disk space. */
@@ -18,7 +21,7 @@ public enum AlertThreshold {
     /** The maximum number of leader changes in ten minutes. A rolling restart of three replicas stays within it. */
     LEADER_CHANGES(3, "ArgosyLeaderChangesOften"),
     REPLICA_LAG_SECONDS(10, "ArgosyReplicaLags"),
-    /** The clock skew beyond which replicas distrust a clock. */
+    /** The clock skew, in seconds, beyond which replicas treat a clock as wrong. */
     CLOCK_SECONDS(5, "ArgosyClockWrong"),
     OVERDUE_SECONDS(60, "ArgosyDelayedMessagesLate"),
     /** The lag age at which the alert fires; the health checks report lag much earlier. {@code --late} overrides it. */

@@ -145,7 +145,8 @@ public record GroupMeasurements(
             return 0;
         }
         AggregatedGroupStats.Backlog wanted = seen.wanted();
-        // Most newer messages are acknowledged, so the oldest message is failing while the others overtake it.
+        // Detect a failing message that newer messages overtake: the lag is then much smaller than the number of
+        // messages that arrived after it.
         boolean isPassed = !seen.failing().isEmpty() && wanted.lag() < wanted.seconds() * arriving.getAsDouble() / 2;
         if (isPassed || (wanted.lag() > 0 && taking.getAsDouble() == 0)) {
             return 1;

@@ -104,8 +104,8 @@ public enum HealthIssueKind {
     }
 
     /**
-     * Whether an issue makes {@code argosy cluster status} fail. New kinds must be notes, because scripts wait for exit
-     * code 0.
+     * Whether an issue makes {@code argosy cluster status} fail. A new kind of issue must use {@code NOTES}, because
+     * existing scripts wait for exit code 0.
      */
     private enum ExitCodeEffect {
         FAILS,

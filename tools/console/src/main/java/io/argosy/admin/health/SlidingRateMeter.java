@@ -20,8 +20,8 @@ public final class SlidingRateMeter {
     public void add(long nowMillis, long one, long other) {
         Sample last = samples.peekLast();
         if (last != null && (one < last.one || other < last.other || nowMillis <= last.millis)) {
-            samples.clear(); // Restart the window: offsets were rewound, the topic was re-created, or the clock was
-            // set back.
+            // Restart the measurement: offsets were rewound, the topic was re-created, or the clock was set back.
+            samples.clear();
         }
         samples.addLast(new Sample(nowMillis, one, other));
         // Drop the oldest sample only if the others still span the window, whatever the sampling interval.

@@ -30,10 +30,16 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** Collects health issues of stored data: parked transactions, split FIFO topics, lag and dead-letter messages. */
+/**
+ * Collects health issues of stored data: transactions that have been open too long (parked), FIFO topics that span
+ * several broker groups, consumer lag and dead-letter messages.
+ */
 final class BacklogHealthCheck {
 
-    /** The maximum number of parked transactions fetched per broker group. Each costs a disk read. */
+    /**
+     * The maximum number of parked transactions, which are those open too long, fetched per broker group. Each costs a
+     * disk read.
+     */
     private static final int PARKED_MAX = 100;
 
     private final AdminClient admin;
@@ -89,7 +95,9 @@ final class BacklogHealthCheck {
                         .toList());
     }
 
-    /** Checks for parked transactions. Any replica can list them, even without a leader. */
+    /**
+     * Checks for transactions that have been open too long (parked). Any replica can list them, even without a leader.
+     */
     private void transactions(List<Group> asked) {
         ListTransactionsRequest request = ListTransactionsRequest.newBuilder()
                 .setParked(true)

@@ -95,9 +95,9 @@ public record BrokerGroupDrainStatus(
             about.setKind(Left.Kind.UNREAD).setCount(topic.getMessages());
             for (String reader : readers.getOrDefault(topic.getName(), Set.of())) {
                 if (topic.getMessages() > 0 && !topic.getReadersList().contains(reader)) {
-                    items.remove(about.clearGroup()
-                            .build()); // Replace the "no consumer group reads it" entry, because the topic is read in
+                    // Replace the "no consumer group reads it" entry, because a consumer group reads the topic in
                     // another broker group.
+                    items.remove(about.clearGroup().build());
                     items.add(about.setGroup(reader).build());
                 }
             }

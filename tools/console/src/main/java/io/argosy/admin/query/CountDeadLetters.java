@@ -104,8 +104,9 @@ public record CountDeadLetters(String group)
             return new DeadLetterCounts(
                     group(topic), where.name(), all, Optional.of(all), Optional.of(RepeatedFailures.NONE));
         }
-        // Do not trust the redrive lag blindly: the dead-letter topic may have been re-created, or may have grown since
-        // it was counted.
+        // The lag of the internal consumer group that tracks redrives is the number of messages not yet redriven.
+        // Correct that lag, because the dead-letter topic may have been re-created, or may have grown since it was
+        // counted.
         Optional<Long> waiting = redriven.get()
                 .figures()
                 .map(back -> back.getTopicsList().contains(topic.name()) ? Math.min(all, back.getLag()) : all);

@@ -123,7 +123,9 @@ public record CountFailureReasons(String group, long count) implements ClusterQu
                     new Origin(cause.topic, letter.messageId()),
                     new CauseCount(cause, failure, 1, letter.storedAt(), letter.storedAt()));
             if (before != null && !letter.properties().containsKey(DeadLetterProperties.REDRIVES)) {
-                counted.accept(before); // Not a redrive: the message was sent or consumed twice, so both copies count.
+                // Count the earlier dead-letter copy too. This copy did not come from a redrive, so the message was
+                // sent or consumed twice.
+                counted.accept(before);
             }
             return true;
         });

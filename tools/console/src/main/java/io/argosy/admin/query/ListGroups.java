@@ -51,7 +51,8 @@ public record ListGroups() implements ClusterQuery.Admin<ListResult<GroupStatsSa
                             .map(at -> at.toEpochMilli() == row.group().atMillis() ? "now" : LocalTimeFormat.shown(at)),
                     ColumnLayout.SPARSE.leftOut(10))
             .json("inFlight", row -> figure(row, GroupFigures::getInFlight))
-            // Messages delivered to consumers that have since left are waiting for redelivery.
+            // Show 0 messages in flight if no consumer is connected, because those messages are only waiting for
+            // redelivery.
             .column(
                     "IN FLIGHT",
                     row -> figure(row, known -> known.getClients() == 0 ? 0 : known.getInFlight()),

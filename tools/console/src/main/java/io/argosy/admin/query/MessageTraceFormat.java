@@ -50,10 +50,10 @@ public final class MessageTraceFormat {
 
     public static final String PARKED = "its transaction is parked";
 
-    /** The advice for resolving a parked transaction. */
+    /** The advice for resolving a transaction that has been open too long (parked). */
     public static final String DECIDE = "commit it or roll it back; 'argosy txn list --parked' lists the transaction";
 
-    /** The age at which brokers report an open transaction as parked. */
+    /** The age at which brokers report an open transaction as parked, which means open too long. */
     public static final Duration PARKED_AFTER = Duration.ofSeconds(456);
 
     private MessageTraceFormat() {}
@@ -66,7 +66,10 @@ public final class MessageTraceFormat {
         return millis == 0 ? "" : time(millis);
     }
 
-    /** Returns whether a transaction opened at the given time counts as parked, according to this machine's clock. */
+    /**
+     * Returns whether a transaction that was opened at the given time has been open too long (parked), according to
+     * this machine's clock.
+     */
     public static boolean isParked(Instant stored) {
         return Duration.between(stored, Instant.now()).toMillis() > PARKED_AFTER.toMillis();
     }

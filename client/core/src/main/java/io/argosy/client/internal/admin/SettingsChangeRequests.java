@@ -12,15 +12,19 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Builds the request for one broker group when settings change in several. Between broker groups, the newest settings
- * win. All groups therefore get the same change timestamp, and a group that missed earlier changes gets those too,
- * because it would otherwise revert them.
+ * Builds the request for each broker group when the settings of a topic or consumer group change in several. Broker
+ * groups copy settings from each other, and the newest timestamp wins, so all requests carry the same timestamp. A
+ * request also includes the earlier changes that its broker group missed, because that group's outdated values would
+ * otherwise overwrite them.
  */
 public final class SettingsChangeRequests {
 
     private SettingsChangeRequests() {}
 
-    /** Returns the topic's copy with the newest settings, which all broker groups will adopt. Needs at least one. */
+    /**
+     * Returns the topic description with the newest settings, which all broker groups will adopt. The collection must
+     * not be empty.
+     */
     public static TopicInfo among(Collection<TopicInfo> places) {
         return Collections.max(places, Comparator.comparingLong(TopicInfo::getChangedMillis));
     }

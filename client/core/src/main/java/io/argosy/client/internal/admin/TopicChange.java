@@ -23,8 +23,9 @@ public record TopicChange(AlterTopicRequest change, SortedMap<String, TopicInfo>
             "must be hosted on one broker group, because clients cannot keep the order across several";
 
     /**
-     * Returns whether a broker group that misses the change copies it from the others. If not, all broker groups must
-     * respond first. Otherwise the others would permanently get too many queues, or a FIFO topic would span groups.
+     * Returns whether a broker group that is down can safely copy this change from the others later. That is false for
+     * a change of the queue count or topic type, which needs all broker groups to respond first. Without that rule, the
+     * reachable groups could permanently get too many queues, or a FIFO topic could span several groups.
      */
     public static boolean isCopied(AlterTopicRequest change) {
         return change.getQueueCount() == 0 && change.getType() == TopicType.TOPIC_TYPE_UNSPECIFIED;

@@ -33,20 +33,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Accumulates messages into compact batches, and decides when each batch is sent.
+ * Accumulates messages into batches in Argosy's compact binary format, and decides when each batch is sent.
  *
- * <p>Each queue is a lane with at most one batch in flight. To deduplicate retries, the cluster therefore needs only
- * the latest sequence number of each producer and queue.
+ * <p>Each queue has at most one batch in flight. To deduplicate retries, the cluster therefore needs only the latest
+ * sequence number of each producer and queue.
  *
  * <p>A batch is sent immediately if its topic has nothing else queued or in flight. Otherwise it is sent when it is
- * full, when it can share a request with another small batch, or one linger time after the topic's last request. A lone
- * sender thus never waits, and a busy one batches: however small a request is, it costs every replica an fsync and a
- * dozen thread switches.
+ * full, when it can share a request with another small batch, or one linger time after the topic's last request. A
+ * single sender thus never waits, and a busy producer sends large batches. Batching matters because even a small
+ * request costs every replica an fsync and a dozen thread switches.
  *
  * <p>A batch for a broker group that is down moves to another group with the same message IDs, unless one of its
  * messages requires a specific queue. If the first group had stored the batch, its messages are duplicated.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // whenComplete handles both outcomes.
+@SuppressWarnings("FutureReturnValueIgnored") // The unused future's whenComplete callback handles failures.
 public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
 
     private static final Logger log = LoggerFactory.getLogger(BatchSender.class);
@@ -70,7 +70,8 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
     private final BodyBufferPool bodies;
 
     /**
-     * The topics with ready backlogs, served round-robin, one request each, so that a topic's batches share requests.
+     * The topics that have batches ready to send. They take turns, one request each, so that a request can combine
+     * several batches of one topic.
      */
     private final Set<TopicBacklogs> readyTopics = new LinkedHashSet<>();
 
@@ -141,9 +142,9 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
      * Like {@link #add}, for a delayed or transactional message.
      *
      * @param dueMillis the delivery time; see {@link CompactBatchBuilder#due}
-     * @return false if the message was not added, because its broker group is not known to support such batches or the
-     *     open batch has an incompatible delivery time. Batches of one message would be sent sequentially, one request
-     *     each.
+     * @return false if the message must be sent individually. That is the case if its broker group is not known to
+     *     support such batches, or if its delivery time does not fit the open batch. Starting a new batch instead could
+     *     produce many one-message batches, which would be sent one after another.
      */
     boolean addDeferred(
             TopicBacklogs topic,
@@ -173,7 +174,7 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
         return true;
     }
 
-    /** Updates the lane after a message was added, and returns the requests to send now. */
+    /** Reschedules the batch's queue after a message was added to the batch, and returns the requests to send now. */
     private List<InFlightLimiter.Request> added(SendBatch batch, Message message) {
         batch.anyQueue &= Partitioner.isAny(message);
         if (batch.backlog.topic.isIdle()) {
@@ -225,7 +226,8 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
      * more, so that later messages get most of their timeout.
      */
     private boolean accepts(SendBatch open, int messageBytes) {
-        // Use the time of the last sweep, because reading the clock costs as much as adding the message.
+        // Use the timestamp of the last periodic expiry check as the current time, because reading the clock costs as
+        // much as adding the message.
         return open.hasRoom(messageBytes, options.batchCountMax(), options.batchBytesMax())
                 && sweptNanos - open.createdNanos <= tenthNanos;
     }
@@ -234,7 +236,10 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
         return !batch.hasRoom(1, options.batchCountMax(), options.batchBytesMax());
     }
 
-    /** The result never increases with the time that a backlog has lingered, so the oldest backlog is due first. */
+    /**
+     * Returns the remaining linger time of a queue's oldest batch. A queue that has waited longer never has more time
+     * left, so the queue that has waited longest is due first.
+     */
     @Override
     protected long leftNanos(QueueBacklog backlog) {
         SendBatch head = backlog.waiting.element();
@@ -330,8 +335,9 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
     }
 
     /**
-     * Builds the next request. Small batches of a topic share it, including lingering ones, which would otherwise need
-     * a request of their own later. A large batch is sent alone, because it would only delay the others.
+     * Builds the next request. Small batches of one topic share the request, even those whose linger time has not
+     * ended, because they would otherwise need their own request later. A large batch is sent alone, because it would
+     * delay the others.
      */
     @Override
     public InFlightLimiter.Request next() {
@@ -412,7 +418,8 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
                     reroute(request, batch, failure);
                     return;
                 }
-                // If no other broker group is available now, retry the batch on its own, which may have recovered.
+                // If no other broker group is available now, retry the batch in its original broker group, which may
+                // have recovered.
                 if (!batch.stranded
                         || !requeue(
                                 request,
@@ -445,9 +452,13 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
         runCallbacks(List.of(batch), () -> batch.failed(owner, exception));
     }
 
-    /** Retries a batch whose queue the broker does not have. Its lane stays busy meanwhile, which keeps the order. */
+    /**
+     * Retries a batch after the broker responded that its queue does not exist. Later batches for that queue wait
+     * meanwhile, which keeps the order.
+     */
     private void reroute(Request request, SendBatch batch, CallFailure failure) {
-        // An undelete may have replaced the topic with one that has fewer queues.
+        // The queue may be gone because the topic was replaced by a restored topic with fewer queues. If any queue will
+        // do, try queue 0.
         if (batch.anyQueue && requeue(request, batch, failure, from -> from.topic.fallback(from))) {
             return;
         }
@@ -460,10 +471,14 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
                 });
     }
 
-    /** Returns the rejected batch's new backlog, and moves the batches that wait behind it there, in order. */
+    /**
+     * Finds the queue to which a rejected batch goes in the refreshed route, and returns that queue's list of unsent
+     * batches. If the batch requires a specific queue, the batches behind it move there too, in order.
+     */
     private Optional<QueueBacklog> followRoute(SendBatch batch) {
         QueueBacklog from = batch.backlog;
-        // The batch version of a broker group is known only shortly after its first route.
+        // Delayed and transactional batches need version 2 of the batch format. Do not move them until the new broker
+        // group is known to support it, which the client learns shortly after the route.
         Optional<QueueBacklog> target = from.topic
                 .afterRefresh(batch)
                 .map(to -> !batch.messages.isPending() || link.takesBatchVersion2(to.queue.group()) ? to : from);
@@ -476,7 +491,8 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
     }
 
     /**
-     * Frees the batch's lane and array. Called with the lock held.
+     * Ends a batch, so that the next batch for its queue can be sent, and releases its byte array. Called with the lock
+     * held.
      *
      * @param untouched whether no stream still reads the array, so that it can be reused
      */
@@ -519,7 +535,7 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
             }
             watch();
             if (now - batch.createdNanos < FAILOVER_NANOS) {
-                break; // The remaining batches are newer.
+                break; // Stop, because the remaining batches are newer and so have not waited long enough either.
             }
             failoverTarget(batch).ifPresent(to -> {
                 if (from.waiting.remove(batch)) {
@@ -532,7 +548,7 @@ public final class BatchSender extends LaneSender<SendBatch, QueueBacklog> {
         }
     }
 
-    /** Returns a backlog in another broker group, if the batch's own broker group is unreachable. */
+    /** Returns the send backlog of a queue in another broker group, if the batch's own broker group is unreachable. */
     private Optional<QueueBacklog> failoverTarget(SendBatch batch) {
         return batch.backlog
                 .topic

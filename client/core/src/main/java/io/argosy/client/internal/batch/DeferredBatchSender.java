@@ -18,12 +18,16 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends half messages and delayed messages in compact batches. Each kind has its own sender and producer ID, because
- * alternating kinds in one lane would produce batches of one message. Thread-safe.
+ * Sends transactional messages and delayed messages in batches. A batch holds only one of the two kinds, so each kind
+ * has its own sender and producer ID. With one sender, alternating kinds would produce batches of one message.
+ * Thread-safe.
  */
 public final class DeferredBatchSender {
 
-    /** One day less than the brokers' limit, because one rejected message would fail its whole batch. */
+    /**
+     * The longest delay of a batched message. It is one day below the brokers' limit as a safety margin, because one
+     * rejected message would fail its whole batch.
+     */
     private static final Duration DELAY_MAX = Duration.ofDays(365);
 
     private final ClusterLink link;
@@ -55,8 +59,8 @@ public final class DeferredBatchSender {
      * Adds a message, like {@link BatchSender#add}. The topic's route must be cached.
      *
      * @param half whether the message belongs to a transaction
-     * @return false if the message must be sent individually, which includes every message that brokers might not
-     *     accept as delayed or transactional, so that they validate it on its own
+     * @return false if the message must be sent individually. This includes any message that a broker might reject,
+     *     because it would fail its whole batch.
      * @throws CallFailure if the message cannot be sent at all
      */
     public boolean add(

@@ -20,13 +20,17 @@ final class QueueBacklog extends SendLane<SendBatch> {
     /** The number of messages assigned to this backlog, which is used to balance the queues. */
     long assigned;
 
-    /** The backlog that took this one's position in the route, if the number of queues stayed the same. */
+    /**
+     * The backlog of the queue that replaced this queue at the same index of the topic's route. Set only if the number
+     * of queues stayed the same.
+     */
     Optional<Successor> successor = Optional.empty();
 
     /**
-     * A backlog that replaced another in the route.
+     * The backlog of a queue that replaced another queue in the topic's route.
      *
-     * @param sequence the successor's sequence number at that time; a higher one means that it has sent a batch since
+     * @param sequence that backlog's batch sequence number at the time of the replacement; if its number is higher now,
+     *     it has sent a batch since
      */
     record Successor(QueueBacklog backlog, long sequence) {}
 

@@ -118,7 +118,8 @@ final class SendBatch extends PendingSend {
     /**
      * Reports success to all listeners.
      *
-     * @param baseOffset the offset of the first message, or its ticket if it is delayed or transactional; -1 if unknown
+     * @param baseOffset the offset of the first message, or -1 if unknown. For delayed and transactional messages, this
+     *     is the number (ticket) that the broker assigned instead of an offset.
      */
     void succeed(ProducerCallbacks owner, long baseOffset, int topicId) {
         for (int i = 0; i < listeners.length; i++) {

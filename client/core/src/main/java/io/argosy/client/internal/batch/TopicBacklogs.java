@@ -19,8 +19,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A producer's backlogs for the queues of one topic, and its choice among them. The non-final fields are guarded by the
- * lock of {@link InFlightLimiter}.
+ * Holds a producer's unsent batches for one topic, in one backlog per queue, and chooses the queue for messages that
+ * may go to any. The non-final fields are guarded by the lock of {@link InFlightLimiter}.
  */
 public final class TopicBacklogs {
 
@@ -59,8 +59,8 @@ public final class TopicBacklogs {
     boolean timerArmed;
 
     /**
-     * The highest sequence number of any removed backlog. A queue that returns continues from it, because the cluster
-     * would discard a batch with a lower number as a duplicate.
+     * The highest batch sequence number used for any queue that has left the route. If such a queue returns, numbering
+     * continues from this value, because the cluster would discard a batch with a lower number as a duplicate.
      */
     long sequenceOfRemoved;
     /** The time at which the last request was sent. */
@@ -137,8 +137,9 @@ public final class TopicBacklogs {
     }
 
     /**
-     * Returns the backlog for a batch after a broker rejected its queue and the route was refreshed. A batch that
-     * requires a queue follows the queue's position in the route, unless a later batch has overtaken it there.
+     * Chooses a queue's backlog for a rejected batch, after the route was refreshed. If the batch requires a specific
+     * queue that is gone, it goes to the queue that now has the same index in the route. The result is empty if a later
+     * batch was already sent to that queue, because the order would be broken.
      */
     Optional<QueueBacklog> afterRefresh(SendBatch batch) {
         if (writable.contains(batch.backlog)) {
@@ -187,7 +188,8 @@ public final class TopicBacklogs {
         if (!downNow.equals(downGroups)) {
             downGroups = downNow;
             reachable = reachable();
-            // A recovered broker group would otherwise get all messages until it caught up with the others.
+            // Reset the per-queue message counts. Otherwise a recovered broker group would get all messages until its
+            // counts caught up with the others.
             writable.forEach(backlog -> backlog.assigned = 0);
         }
         int count = Math.min(CANDIDATES, reachable.size());

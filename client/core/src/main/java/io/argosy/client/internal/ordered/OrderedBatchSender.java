@@ -26,9 +26,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Sends the messages of a lane as compact batches, one per queue. The cluster deduplicates by the latest sequence
- * number of each producer and queue, which allows only one batch in flight. The lanes of a topic may share queues, so
- * each lane number has its own instance, with its own producer ID. Thread-safe.
+ * Sends ordered messages as batches, one batch per queue. The cluster deduplicates by the latest sequence number of
+ * each producer ID and queue, so only one batch per producer ID and queue may be in flight. A topic has several
+ * parallel send pipelines ({@link OrderedLane}) that may write to the same queue. Each pipeline index therefore has its
+ * own instance of this class, with its own producer ID. Thread-safe.
  */
 final class OrderedBatchSender implements AutoCloseable {
 
@@ -65,7 +66,7 @@ final class OrderedBatchSender implements AutoCloseable {
     }
 
     /**
-     * Sends the messages of one request. Called without the lanes' lock.
+     * Sends the messages of one request. Must be called without the producer's lock.
      *
      * @param queues the number of queues over which the topic distributes its message groups
      */
@@ -94,8 +95,8 @@ final class OrderedBatchSender implements AutoCloseable {
         private final Map<Integer, Batch> batches = new LinkedHashMap<>();
 
         /**
-         * The number of batches without an outcome. It also publishes their results to the thread that completes the
-         * last.
+         * The number of batches without an outcome. Updating this atomic counter also makes each batch's result visible
+         * to the thread that completes the last batch.
          */
         private final AtomicInteger open = new AtomicInteger();
 
@@ -136,7 +137,11 @@ final class OrderedBatchSender implements AutoCloseable {
         }
     }
 
-    /** The broker looks for a duplicate before it checks that the message groups belong to the queue. */
+    /**
+     * Returns whether the failure proves that no attempt stored the batch. ILLEGAL_MESSAGE_GROUP proves this even after
+     * an attempt with an unknown outcome, because the broker would have recognized a stored batch as a duplicate before
+     * it checked the message groups.
+     */
     private static boolean isNeverStored(CallFailure failure) {
         return failure.isRejection()
                 && (!failure.mayHaveTakenEffect() || failure.code() == Code.ILLEGAL_MESSAGE_GROUP_VALUE);

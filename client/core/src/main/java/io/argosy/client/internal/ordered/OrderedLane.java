@@ -5,27 +5,34 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * A lane of messages that wait, in order, to be sent to one broker group. Guarded by the lock of {@link OrderedSender}.
+ * A lane: a FIFO list of messages for one broker group, which is sent with one request in flight at a time. Guarded by
+ * the lock of {@link OrderedSender}.
  */
 final class OrderedLane extends SendLane<OrderedMessage> {
 
     final TopicLanes topic;
     final String brokerGroup;
-    /** The index of this lane among the topic's lanes to the same broker group. */
+    /** The index of this object among the topic's parallel send pipelines (lanes) to the same broker group. */
     final int number;
 
     long waitingBytes;
 
-    /** The number of queues for message groups, from the last response. While it is 0, messages are not batched. */
+    /**
+     * The number of queues over which the broker distributes message groups, from the last response. While it is 0,
+     * messages are sent individually instead of in batches.
+     */
     int groupQueues;
 
-    /** Whether a timer is scheduled to reconsider this lane. */
+    /** Whether a timer is scheduled to check again if the queued messages should be sent. */
     boolean timerArmed;
 
     /** Whether the queued messages are sent without lingering, for example because a caller is flushing. */
     boolean skipsLinger;
 
-    /** The number of consecutive requests that need a retry. While it is positive, the lane waits for its backoff. */
+    /**
+     * The number of consecutive requests that needed a retry. While it is positive, the next request waits for a
+     * backoff delay.
+     */
     int retries;
 
     long retryAtNanos;
@@ -50,7 +57,10 @@ final class OrderedLane extends SendLane<OrderedMessage> {
         waitingBytes += send.sizeBytes;
     }
 
-    /** Adds messages from another lane, and restores the order of acceptance. */
+    /**
+     * Adds messages that were rerouted from another send pipeline, and sorts all queued messages into the order in
+     * which the producer accepted them.
+     */
     void merge(List<OrderedMessage> sends) {
         sends.forEach(this::add);
         List<OrderedMessage> sorted = waiting.stream()

@@ -15,7 +15,7 @@ import io.argosy.wire.batch.BytesHash;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
-/** A message that is queued or in flight in a lane, with its timestamps and the listener for its outcome. */
+/** A message that {@link OrderedSender} has queued or sent, with its timestamps and the listener for its outcome. */
 final class OrderedMessage extends PendingSend {
 
     /** The approximate size of a message in a request, excluding its body and attributes. */
@@ -109,7 +109,7 @@ final class OrderedMessage extends PendingSend {
         return single.encoded();
     }
 
-    /** Changes the target queue. The message must not be in a lane or in flight. */
+    /** Changes the target queue. The message must be neither queued for sending nor in flight. */
     void moveTo(QueueRef other) {
         single.queue = other;
         if (single.encoded != null) {

@@ -42,12 +42,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * Sends messages that have a message group, and the delayed and transactional messages that cannot be batched.
  *
- * <p>Each topic has a few lanes per broker group. All messages of a message group use the same lane, and a retry goes
- * ahead of all later messages, so their order is preserved across failures.
+ * <p>Each topic has a few lanes per broker group. A lane is a FIFO list of messages with one request in flight at a
+ * time. All messages of a message group use the same lane, and a retry goes ahead of all later messages, so their order
+ * is preserved across failures.
  *
  * <p>A lane starts with individual messages. Once a response has reported how message groups map to queues, the lane
- * sends compact batches ({@link OrderedBatchSender}). If a batch fails, the next request uses individual messages again, so
- * that each gets its own status. A lane has one request in flight, so switching formats preserves the order.
+ * sends batches ({@link OrderedBatchSender}). If a batch fails, the next request uses individual messages again, so
+ * that each gets its own status.
  *
  * <p>The cluster deduplicates individual messages by ID, but only for one minute. A message that may have been stored
  * is therefore not retried for longer than {@link #RETRY_WINDOW_NANOS}.
@@ -59,13 +60,19 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
 
     private static final long RETRY_WINDOW_NANOS = TimeUnit.SECONDS.toNanos(50);
 
-    /** The maximum spread of the deadlines in one request, whose messages all get the earliest deadline. */
+    /**
+     * The maximum difference between the deadlines of messages that share a request. It is limited because the request
+     * uses the earliest of these deadlines.
+     */
     private static final long SHARED_END_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     /** The maximum number of messages per request. More would not add throughput, and would delay the response. */
     private static final int COUNT_MAX = 4096;
 
-    /** How often a lane checks whether the older messages of a former broker group have finished. */
+    /**
+     * The polling interval while new messages wait, to keep their order, for older messages that were sent to a broker
+     * group that has since left the route.
+     */
     private static final long FORMER_LANE_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
     private final ClientIdentity identity;
@@ -74,7 +81,9 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
     private final Map<String, TopicLanes> topics = new ConcurrentHashMap<>();
     private final Deque<OrderedLane> ready = new ArrayDeque<>();
 
-    /** The batch sender of each lane number. */
+    /**
+     * One batch sender for each of a topic's parallel send pipelines (lanes), indexed by {@link OrderedLane#number}.
+     */
     private final List<OrderedBatchSender> batches;
 
     private long accepted;
@@ -202,7 +211,10 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
         /** The failover queue, which is set if the request was abandoned because its broker group is down. */
         private Optional<QueueRef> failover = Optional.empty();
 
-        /** The number of queues for message groups if the request uses compact batches, or otherwise 0. */
+        /**
+         * The number of queues over which the topic distributes its message groups, if this request sends batches. It
+         * is 0 if the request sends individual messages.
+         */
         private final int groupQueues;
 
         /** The value of {@code groupQueues} for the lane's next request. */
@@ -360,7 +372,8 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
     }
 
     /**
-     * Handles a response, which has one status per message. Without these, the overall status applies to all messages.
+     * Handles a response, which normally has one status per message. If it has none, its overall status applies to all
+     * messages.
      */
     private void answered(Request request, SendMessageResponse answer) {
         if (answer.getEntriesCount() != request.sends.size()) {
@@ -432,7 +445,7 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
         }
     }
 
-    /** Ends the request. If its route was stale, the lane stays busy until the route is refreshed. */
+    /** Ends the request. If it used a stale route, the messages queued behind it wait until the route is refreshed. */
     @SuppressWarnings("FutureReturnValueIgnored") // The refresh never fails.
     private void finish(Request request) {
         if (request.misrouted.isEmpty()) {
@@ -445,7 +458,10 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
                 .thenAccept(retry -> complete(request, retry));
     }
 
-    /** Moves the misrouted messages to their lanes in the current route, or fails them. Called with the lock held. */
+    /**
+     * Requeues the messages that were rejected because of a stale route, using the current route, or fails them. Called
+     * with the lock held.
+     */
     private void reroute(Request request, boolean retry) {
         Map<OrderedLane, List<OrderedMessage>> moved = new LinkedHashMap<>();
         request.misrouted.forEach((send, failure) -> {
@@ -463,14 +479,17 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
     }
 
     /**
-     * Returns the message's new lane, or empty if it has no queue or a later message of its group may have been sent.
+     * Chooses a new queue for a message after a route change, and returns the send pipeline (lane) for it. Returns
+     * empty if there is no queue, or if a later message of the same message group may already have been sent.
      */
     private Optional<OrderedLane> placeAgain(OrderedLane from, OrderedMessage send) {
         QueueRef queue;
         try {
             queue = from.topic.place(send.given);
         } catch (CallFailure noQueue) {
-            return Optional.empty(); // The caller reports the broker's rejection, which says the same.
+            // Drop this exception, because the caller reports the broker's rejection, which also says that the queue is
+            // missing.
+            return Optional.empty();
         }
         OrderedLane to = queue.group().equals(from.brokerGroup) ? from : from.topic.lane(send.groupHash, queue.group());
         if (send.groupHash != 0 && !to.equals(from) && to.sentSequenceMax > send.sequence) {
@@ -482,7 +501,7 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
         return Optional.of(to);
     }
 
-    /** Completes a request. The lane's next request is sent before user callbacks run. */
+    /** Completes a request. The next request is sent before user callbacks run, because they may be slow. */
     private void complete(Request request, boolean retryMisrouted) {
         OrderedLane lane = request.lane;
         List<OrderedMessage> dropped = new ArrayList<>(0);
@@ -516,8 +535,8 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
     }
 
     /**
-     * Moves the messages without a specific queue to the front of another broker group's lane, since they are older.
-     * Called with the lock held.
+     * Fails over the queued messages that may go to any queue, to a queue in another broker group. They are placed
+     * ahead of the messages that already wait for that broker group, because they are older. Called with the lock held.
      */
     private void move(OrderedLane from, QueueRef queue) {
         OrderedLane to = from.topic.lane(0, queue.group());

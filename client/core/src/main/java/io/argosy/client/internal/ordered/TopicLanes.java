@@ -18,12 +18,16 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Chooses the queue and lane for the ordered and unbatched messages of one topic. Fields that are neither final nor
- * volatile are guarded by the lock of {@link OrderedSender}.
+ * Chooses the queue and the lane for the ordered and unbatched messages of one topic. A lane is a send pipeline with
+ * one request in flight at a time. Fields that are neither final nor volatile are guarded by the lock of
+ * {@link OrderedSender}.
  */
 final class TopicLanes {
 
-    /** The number of lanes per broker group. More would give smaller requests; fewer would leave the cluster idle. */
+    /**
+     * The number of parallel send pipelines (lanes) per broker group, each with one request in flight. More would give
+     * smaller requests; fewer would leave the cluster idle.
+     */
     static final int LANES = 4;
 
     /** A route, with its writable queues and their broker groups. */
@@ -143,8 +147,9 @@ final class TopicLanes {
     }
 
     /**
-     * Chooses a lane, with the lock held. A message group always uses the same lane; other messages use the least
-     * loaded one. Lanes use the same hash as queues, so they share few or no queues, which gives the largest batches.
+     * Chooses the send pipeline (lane) for a message. Called with the lock held. A message group always uses the same
+     * lane; other messages use the least loaded one. Message groups map to lanes by the same hash as to queues, so a
+     * queue's messages mostly share one lane and form large batches.
      *
      * @param groupHash the hash of the message group, or 0 if there is none
      */
@@ -169,8 +174,10 @@ final class TopicLanes {
     }
 
     /**
-     * Returns whether a broker group that is up but no longer in the route has unfinished messages in the lane of the
-     * same number. Those messages are older, and move to this lane if they are rejected. Called with the lock held.
+     * Returns whether this send pipeline (lane) must wait to preserve message order after a route change. It waits
+     * while the lane with the same index has unfinished messages for a running broker group that has left the route.
+     * Those messages are older, and they move to this lane if that broker group rejects them. Called with the lock
+     * held.
      */
     boolean awaitsFormerLane(OrderedLane lane) {
         List<String> current = places.route.groups();
@@ -187,7 +194,7 @@ final class TopicLanes {
         return false;
     }
 
-    /** Returns all lanes. Called with the lock held. */
+    /** Returns the topic's send pipelines (lanes) to all broker groups. Called with the lock held. */
     Stream<OrderedLane> lanes() {
         return lanes.values().stream().flatMap(List::stream);
     }

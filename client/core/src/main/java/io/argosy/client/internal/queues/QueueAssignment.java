@@ -36,7 +36,7 @@ import org.slf4j.LoggerFactory;
  * <p>A revoked queue is released by the polling thread, because only that thread knows that the application has
  * finished the polled messages. The leader is notified after the offset is committed.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // whenComplete handles both outcomes.
+@SuppressWarnings("FutureReturnValueIgnored") // The unused future's whenComplete callback handles failures.
 public final class QueueAssignment {
 
     private static final Logger log = LoggerFactory.getLogger(QueueAssignment.class);
@@ -44,7 +44,10 @@ public final class QueueAssignment {
     /** How long the leader waits for an assignment change before it responds. */
     static final Duration WAIT = Duration.ofSeconds(2);
 
-    /** The lease, counted from the sending of the last answered request. The leader reassigns the queues 2 s later. */
+    /**
+     * How long the consumer may keep its queues without a response from the leader, counted from when it sent the last
+     * answered request. The leader reassigns the queues 2 s after this time.
+     */
     static final Duration LEASE = Duration.ofSeconds(8);
 
     private static final Duration RESPONSE_TIMEOUT = WAIT.plusSeconds(1);
@@ -337,7 +340,10 @@ public final class QueueAssignment {
         going = true;
     }
 
-    /** Returns the revoked queues, some of which may already be lost. Call {@link #releaseRevoked} once they are finished. */
+    /**
+     * Returns the queues that are being revoked, including any that the consumer has already lost. Call
+     * {@link #releaseRevoked} once the application has processed their polled messages.
+     */
     synchronized Set<QueueRef> takeRevoked() {
         Set<QueueRef> leaving = new HashSet<>(lost);
         lost.clear();
@@ -378,7 +384,10 @@ public final class QueueAssignment {
         return releasing;
     }
 
-    /** Commits only until the lease expires, after which another member may have committed a later offset. */
+    /**
+     * Commits an offset. Retries stop when this consumer's lease on the queue expires, because another consumer may
+     * then have committed a later offset.
+     */
     private CompletableFuture<?> commit(QueueRef queue, long offset) {
         Duration left = Duration.ofNanos(Math.max(1, leaseEndNanos - link.nanoTime()));
         return offsets.commit(queue, offset, left).handle((done, failure) -> {

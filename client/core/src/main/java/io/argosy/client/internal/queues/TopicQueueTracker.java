@@ -20,7 +20,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Keeps all queues of a topic assigned, including those added later, so that no message is skipped. Thread-safe. */
-@SuppressWarnings("FutureReturnValueIgnored") // whenComplete handles both outcomes.
+@SuppressWarnings("FutureReturnValueIgnored") // The unused future's whenComplete callback handles failures.
 public final class TopicQueueTracker {
 
     private static final Logger log = LoggerFactory.getLogger(TopicQueueTracker.class);

@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * The subscriptions of a pull consumer, with one {@link QueueAssignment} per topic and broker group. Thread-safe, but only
  * one thread may poll.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // whenComplete handles both outcomes.
+@SuppressWarnings("FutureReturnValueIgnored") // The unused future's whenComplete callback handles failures.
 public final class TopicSubscriptions {
 
     private static final Logger log = LoggerFactory.getLogger(TopicSubscriptions.class);
@@ -51,7 +51,10 @@ public final class TopicSubscriptions {
 
     private final Set<String> topics = ConcurrentHashMap.newKeySet();
     private final Map<AssignmentKey, QueueAssignment> claims = new ConcurrentHashMap<>();
-    /** The first offset per queue of the last poll's messages, which are not yet known to be processed. */
+    /**
+     * For each queue, the offset of the first message that the last poll returned. The application may not have
+     * processed those messages yet.
+     */
     private final Map<QueueRef, Long> unfinished = new ConcurrentHashMap<>();
 
     private final AtomicBoolean changed = new AtomicBoolean();

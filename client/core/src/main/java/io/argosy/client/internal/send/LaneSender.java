@@ -11,12 +11,12 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Predicate;
 
 /**
- * The base class of the senders that drain lanes. A lane has at most one request in flight, because order would be lost
- * if the first of two requests failed and the second succeeded. Throughput comes from batching: messages that arrive
- * while a request is in flight share the next request.
+ * The base class of the producer's senders. A sender queues messages in lanes, which are FIFO lists with at most one
+ * request in flight. With two requests in flight, order would be lost if the first failed and the second succeeded.
+ * Throughput comes from batching: messages that arrive while a request is in flight share the next request.
  *
- * <p>The state is guarded by the lock of {@link InFlightLimiter}. There is no sender thread, because a hand-off to another
- * thread would add latency to every synchronous send.
+ * <p>The state is guarded by the lock of {@link InFlightLimiter}. There is no sender thread, because a hand-off to
+ * another thread would add latency to every synchronous send.
  *
  * @param <M> the element of a lane, which is one message or a batch
  */
@@ -67,19 +67,31 @@ public abstract class LaneSender<M extends PendingSend, L extends SendLane<M>>
         departures.join(this);
     }
 
-    /** Returns the time until the lane's messages must be sent, or at most 0 if they are due now. */
+    /**
+     * Returns how much longer the messages queued in {@code lane} may wait for a larger batch. A result of 0 or less
+     * means that they must be sent now.
+     */
     protected abstract long leftNanos(L lane);
 
-    /** Marks the lane as ready, so that it is sent when an in-flight slot is free. */
+    /**
+     * Marks the messages queued in {@code lane} as ready, so that they are sent as soon as the limit on requests in
+     * flight allows.
+     */
     protected abstract void makeReady(L lane);
 
-    /** Arranges for the lane to be reconsidered after the given time at the latest. */
+    /**
+     * Lets the messages queued in {@code lane} wait for a larger batch, and checks them again after the given time at
+     * the latest.
+     */
     protected abstract void linger(L lane, long nanos);
 
     /** Makes all queued messages ready without lingering. */
     protected abstract void skipLinger();
 
-    /** Removes and returns the unsent elements that match, oldest first. A lane's scan stops at its first non-match. */
+    /**
+     * Removes and returns the unsent messages or batches that match, oldest first. In each list of queued sends, the
+     * scan stops at the first element that does not match.
+     */
     protected abstract List<M> takeWaiting(Predicate<M> meant);
 
     /** Runs the change with the lock held, and then sends the requests that are ready. */
@@ -101,7 +113,10 @@ public abstract class LaneSender<M extends PendingSend, L extends SendLane<M>>
         }
     }
 
-    /** Marks the lane as ready if its messages are due, or otherwise lets it linger. */
+    /**
+     * Marks the messages queued in {@code lane} as ready to send if their linger time is over. Otherwise lets them wait
+     * for a larger batch.
+     */
     protected final void consider(L lane) {
         if (lane.isBusy() || lane.waiting.isEmpty()) {
             return;
@@ -140,8 +155,8 @@ public abstract class LaneSender<M extends PendingSend, L extends SendLane<M>>
     }
 
     /**
-     * Fails the unsent messages that are in the last tenth of their delivery timeout. Sent that late, they would reach
-     * the cluster and still time out, and under overload this would happen to every message.
+     * Fails the unsent messages that have less than a tenth of their delivery timeout left. If they were sent, they
+     * would reach the cluster but time out before the response. Under overload, that would happen to every message.
      */
     private void failExpired() {
         List<M> late;

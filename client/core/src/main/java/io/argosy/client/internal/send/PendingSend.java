@@ -6,7 +6,7 @@ import io.argosy.client.internal.CallFailure;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A message or batch that a producer has accepted into a lane. It always ends with an outcome. */
+/** A message or batch that a producer has accepted for sending. It always ends with a reported success or failure. */
 public abstract class PendingSend {
 
     private static final Logger log = LoggerFactory.getLogger(PendingSend.class);

@@ -7,7 +7,10 @@ import java.util.Deque;
 public class SendLane<M> {
 
     public enum State {
-        /** No request is in flight or ready. In an ordered lane, messages may be waiting for a timer. */
+        /**
+         * No request is in flight or ready to send. In an {@code OrderedLane}, messages may still be queued until a
+         * timer fires.
+         */
         IDLE,
         /** Messages are waiting for the linger time, so that a larger batch can form. */
         LINGERING,
