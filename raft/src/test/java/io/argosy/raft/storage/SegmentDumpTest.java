@@ -51,7 +51,14 @@ class SegmentDumpTest {
 
         assertThat(items)
                 .extracting(i -> (Object) i.getClass().getSimpleName())
-                .containsExactly("Segment", "RecordHead", "Found", "Found", "Truncation", "RecordHead", "Found");
+                .containsExactly(
+                        "FileHeader",
+                        "RecordHead",
+                        "IntactEntry",
+                        "IntactEntry",
+                        "Truncation",
+                        "RecordHead",
+                        "IntactEntry");
         assertThat(((SegmentDump.IntactEntry) items.get(6)).entry().term()).isEqualTo(2);
         assertThat(items).isSortedAccordingTo((a, b) -> Long.compare(a.position(), b.position()));
     }
@@ -80,6 +87,13 @@ class SegmentDumpTest {
 
         assertThat(items)
                 .extracting(i -> (Object) i.getClass().getSimpleName())
-                .containsExactly("Segment", "RecordHead", "Found", "Damaged", "Damaged", "RecordHead", "Found");
+                .containsExactly(
+                        "FileHeader",
+                        "RecordHead",
+                        "IntactEntry",
+                        "CorruptData",
+                        "CorruptData",
+                        "RecordHead",
+                        "IntactEntry");
     }
 }
