@@ -141,7 +141,7 @@ class AttemptMutantsTest {
                         "a message survives the rollback of its transaction",
                         "leader/timer/TransactionResolver.java",
                         "propose(found.get().withdrawal(nowMillis), List.of(decision));",
-                        "commits.add(bodies.whole(found.get()).orElseThrow()); answer(decision, EndResult.DONE);",
+                        "commits.add(bodies.withBytes(found.get()).orElseThrow()); answer(decision, EndResult.DONE);",
                         "leader.timer.DelayedMessagesTest.aHalfMessageIsSeenOnceItsTransactionIsCommittedAndElseNever"),
                 new Mutant(
                         "a delayed message is delivered early",
