@@ -76,7 +76,8 @@ record BenchmarkContext(
     record Measured(MeasurementSeries slices, Histogram latencies) {}
 
     /**
-     * Waits for the warm-up, then samples the running load in intervals until enough of them were free of other load.
+     * Waits for the warm-up, then measures the running load in intervals. Stops once enough intervals were undisturbed
+     * by other processes on the machine.
      */
     Measured measure(LoadStatistics counters) {
         warmUp();
@@ -103,7 +104,7 @@ record BenchmarkContext(
         DeadlineSleeper.until(System.nanoTime() + timing.warmUp().toNanos());
     }
 
-    /** Sends the number of messages that the load is limited to, and returns their outcomes. */
+    /** Sends as many messages as the load profile's limit specifies, and returns the statistics of those sends. */
     LoadStatistics fill(LoadGenerator.LoadProfile shape) throws Exception {
         LoadStatistics counters = new LoadStatistics();
         try (Driver.Sender sender = driver.sender()) {

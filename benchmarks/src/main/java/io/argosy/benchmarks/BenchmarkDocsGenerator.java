@@ -6,7 +6,10 @@ import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** Generates the part of each page that shows the published results. Two comments in the page mark that part. */
+/**
+ * Generates the section of each documentation page that shows the published benchmark results. Two comments in the page
+ * mark the start and end of that section.
+ */
 final class BenchmarkDocsGenerator {
 
     /** The published results, relative to the root of the repository. */

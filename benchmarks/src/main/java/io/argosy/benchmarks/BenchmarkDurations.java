@@ -6,9 +6,9 @@ import java.time.Duration;
  * The durations of a benchmark run.
  *
  * @param warmUp the time before the measurement starts
- * @param counted the wanted measurement time without other load; on a busy machine, the measurement takes up to
- *     {@link #longest()}
- * @param slice the length of one interval, which is included or excluded as a whole
+ * @param counted how much time to measure, counting only intervals that other processes did not disturb; on a busy
+ *     machine, the measurement takes up to {@link #longest()}
+ * @param slice the length of one measurement interval, which is included in the result or excluded as a whole
  */
 record BenchmarkDurations(Duration warmUp, Duration counted, Duration slice) {
 

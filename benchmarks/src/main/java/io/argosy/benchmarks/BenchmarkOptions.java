@@ -251,8 +251,8 @@ final class BenchmarkOptions {
     }
 
     /**
-     * Resolves an option as other commands do: from this command, then from the options before {@code bench}, then from
-     * the defaults.
+     * Returns an option's value from the first source that has one: the arguments of this subcommand, the arguments
+     * before {@code bench}, or the defaults.
      */
     private Optional<String> given(@Nullable String here, String option) {
         return Optional.ofNullable(here)

@@ -109,7 +109,10 @@ final class BenchmarkReport {
         return String.format(Locale.ROOT, Math.abs(value) >= 10 ? "%.1f" : "%.3g", value);
     }
 
-    /** Returns whether a run of the scenario had other load in every interval, which makes its results unreliable. */
+    /**
+     * Returns whether other processes disturbed every measurement interval of some run of the scenario, which makes the
+     * results unreliable.
+     */
     private boolean noisy(String row) {
         return entries.stream()
                 .anyMatch(entry -> entry.row().equals(row) && entry.slices() > 0 && entry.slicesQuiet() == 0);

@@ -107,8 +107,8 @@ record BenchmarkScenario(
                 List.of("messagesPerSecond", "megabytesPerSecond", "firstMessageMillis"),
                 180,
                 contestant -> {
-                    // The backlogs are smaller because RocketMQ does not free disk space, and the RocketMQ gRPC client
-                    // fills slowly.
+                    // Two configurations get a smaller backlog: RocketMQ because it does not free disk space, and the
+                    // RocketMQ gRPC client because it writes the backlog slowly.
                     String messages = contestant.system().equals("rocketmq")
                             ? "1000000"
                             : contestant.name().equals("argosy-official") ? "500000" : "2000000";
@@ -139,7 +139,7 @@ record BenchmarkScenario(
         rows.add(many("many-8", 1, 8));
         rows.add(many("many-50000", 1, 50_000));
         rows.add(manyFlatOut("many-peers-rocketmq", 15, "rocketmq", List.of()));
-        // The client keeps a batch for each partition, so larger batches would exceed its memory.
+        // Uses small batches, because the client keeps one batch per partition and would otherwise run out of memory.
         rows.add(manyFlatOut(
                 "many-peers",
                 5,

@@ -28,8 +28,8 @@ record BenchmarkedConfiguration(
 
     private static final List<String> ARGOSY_BATCHED = options("lingerMillis=5");
     /**
-     * The client's default linger time. With 0, each message becomes its own request, which doubles the p99 at 2,000
-     * messages per second.
+     * The Argosy producer options for latency benchmarks, which use the client's default linger time. With a linger
+     * time of 0, each message becomes its own request, which doubles the p99 latency at 2,000 messages per second.
      */
     private static final List<String> ARGOSY_AT_ONCE = options("lingerMillis=1");
 

@@ -17,14 +17,15 @@ import java.util.Objects;
 import java.util.concurrent.Callable;
 
 /**
- * The published comparison: warms each system up, then measures the systems in turn in short runs.
+ * Runs the published comparison of brokers: warms each system up, then measures the systems in turn in short runs.
  *
- * <p>Every result is recorded at once. A failure is recorded too, and affects only one system in one row. The benchmark
- * page describes the workloads and settings in prose, so change it together with this class.
+ * <p>Every result is recorded as soon as it is measured. A failure is recorded too, and affects only one workload on
+ * one system. The benchmark documentation describes the workloads and settings in prose, so update it together with
+ * this class.
  */
 final class BrokerComparisonRunner {
 
-    /** Groups of rows that can be run separately, in the order in which they run. */
+    /** Groups of workloads that can be run separately, in the order in which they run. */
     enum Part {
         THROUGHPUT,
         LATENCY,
@@ -44,7 +45,9 @@ final class BrokerComparisonRunner {
                 throws IOException;
     }
 
-    /** @param scale the factor for all durations and for the backlog size; below 1 only for trial runs */
+    /**
+     * @param scale the factor for all durations and for the backlog size; below 1 only for a quick check of the setup
+     */
     record Settings(int rounds, double scale) {}
 
     /** A workload on a system, under the name that the results use. */
@@ -83,7 +86,10 @@ final class BrokerComparisonRunner {
         this.recorder = recorder;
     }
 
-    /** Stops each system once no remaining part needs it. The caller stops Argosy. */
+    /**
+     * Runs the given groups of workloads. Stops each system other than Argosy as soon as no remaining group needs it;
+     * the caller stops Argosy.
+     */
     void run(List<Part> parts) throws IOException, InterruptedException {
         if (parts.contains(Part.THROUGHPUT)) {
             throughput();
@@ -195,7 +201,10 @@ final class BrokerComparisonRunner {
                 });
     }
 
-    /** Runs the task for each candidate in turn, in every round. Round 0 is for warming up and has no results. */
+    /**
+     * Runs the task once per round for each candidate (a workload on a system), one candidate after another. Round 0 is
+     * the warm-up and has no results.
+     */
     private void alternate(ComparisonRow row, List<Candidate> candidates, Task task)
             throws IOException, InterruptedException {
         Map<String, Integer> failures = new HashMap<>();
@@ -214,7 +223,8 @@ final class BrokerComparisonRunner {
                 }
             }
         }
-        // The next row gets a new cluster instead of one that may be broken.
+        // Stop the systems that failed repeatedly, so that the next workload starts a new cluster instead of using one
+        // that may be broken.
         for (Candidate candidate : candidates) {
             if (failures.getOrDefault(candidate.name, 0) >= FAILURES_MAX) {
                 stop(row, candidate.name.equals(FEW_QUEUES) ? ARGOSY : candidate.name);

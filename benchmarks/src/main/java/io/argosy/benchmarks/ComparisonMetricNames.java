@@ -14,7 +14,7 @@ final class ComparisonMetricNames {
 
     static final String P50 = "p50Millis";
     static final String P99 = "p99Millis";
-    /** Messages of the whole run, including its lead-in. */
+    /** The number of messages in the whole run, including those sent before the measurement started. */
     static final String MESSAGES = "messages";
     /** Sends of the whole run that failed or timed out. */
     static final String FAILURES = "failures";
@@ -22,7 +22,10 @@ final class ComparisonMetricNames {
     static final String DRAIN_RATE = "drainPerSecond";
     /** Share of the machine's CPU time that was idle while disk I/O was outstanding. */
     static final String IO_WAIT = "ioWaitPercent";
-    /** Share of the machine that other processes, including the idle systems, and other virtual machines used. */
+    /**
+     * The percentage of the machine's CPU time that was used outside the benchmark: by other processes (including the
+     * brokers that are not being measured) and by other virtual machines.
+     */
     static final String OTHERS = "othersPercent";
 
     static final String SECONDS = "seconds";

@@ -24,7 +24,10 @@ record ComparisonResultLine(
 
     static final String ARGOSY = "argosy";
     static final String FEW_QUEUES = "argosy-8-queues";
-    /** Another Argosy checkout. Its lines are never published. */
+    /**
+     * The system name of a second Argosy checkout that the current one is compared with. Its results are never
+     * published.
+     */
     static final String BASELINE = "baseline";
 
     static final String KAFKA = "kafka";

@@ -43,8 +43,9 @@ record ComparisonResults(List<ComparisonResultLine> lines) {
     }
 
     /**
-     * Keeps only the most recently measured commit, and for each row the invocation that completed the most rounds, or
-     * the latest in a tie. The measured values never influence the choice.
+     * Returns only the results of the most recently measured commit. If a workload was measured by several invocations
+     * of the command, keeps the invocation that completed the most rounds, or the latest one in a tie. The measured
+     * values never influence this choice.
      */
     ComparisonResults latest() {
         List<ComparisonResultLine> ofCommit = lines.stream()
@@ -71,7 +72,10 @@ record ComparisonResults(List<ComparisonResultLine> lines) {
                 .count();
     }
 
-    /** Omits the baseline, and the reasons for failures, which can contain local paths. */
+    /**
+     * Returns the results that may be published. Omits the results of the baseline (another Argosy checkout). Also
+     * omits the reasons for failures, because they can contain local paths.
+     */
     ComparisonResults forPublication() {
         return new ComparisonResults(lines.stream()
                 .filter(line -> !line.system().equals(ComparisonResultLine.BASELINE))

@@ -38,7 +38,8 @@ final class EndToEndLatencyBenchmark {
             Closeable consumer = bed.consume(shape.target(), false, receiver);
             LoadGenerator load = LoadGenerator.start(shape.withStamps(), List.of(sender), sent);
             try {
-                // A consumer group can take seconds to form, and the resulting delays must fall into the warm-up.
+                // Wait for the consumers, because a consumer group can take seconds to form and that delay must not be
+                // measured as latency.
                 double deadline = System.nanoTime() + ATTACH_SECONDS_MAX * 1e9;
                 while (received.doneCount() == 0 && System.nanoTime() < deadline) {
                     DeadlineSleeper.seconds(0.1);

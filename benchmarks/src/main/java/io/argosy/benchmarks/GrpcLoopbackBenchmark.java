@@ -76,7 +76,7 @@ final class GrpcLoopbackBenchmark {
 
         @Override
         public void onError(Throwable failure) {
-            // The sender sees the same failure.
+            // Nothing to do, because the sending side gets the same error.
         }
 
         @Override

@@ -23,7 +23,10 @@ final class LoadWorker {
     private static final Duration STALL_MAX = Duration.ofSeconds(20);
     private static final int CONNECT_ATTEMPTS = 10;
     private static final double POLL_SECONDS = 0.005;
-    /** Kafka deletes a topic's files a second after the topic. That must not happen during the next run. */
+    /**
+     * The time to wait after deleting a topic. Kafka deletes the topic's files a second later, which must not disturb
+     * the next run.
+     */
     private static final double FILE_DELETION_SECONDS = 1.5;
 
     /** Connects to the system with driver options. */

@@ -11,7 +11,10 @@ record LoadWorkerRequest(Action action, Workload workload, double leadInSeconds,
 
     /** The kinds of task. */
     enum Action {
-        /** Sends one message, which can take a cold system longer than a whole run. */
+        /**
+         * Sends one message to set up the connection. This is a separate task because, on a system that has just
+         * started, the first send can take longer than a whole run.
+         */
         CONNECT,
         /** Sends the workload and measures it. */
         PRODUCE,

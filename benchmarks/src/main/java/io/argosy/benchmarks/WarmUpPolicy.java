@@ -27,7 +27,10 @@ record WarmUpPolicy(int stepsMin, int stepsMax) {
         return cpuPerMessage.size() >= stepsMax || (cpuPerMessage.size() >= stepsMin && isStable(cpuPerMessage));
     }
 
-    /** Returns whether the median of the last quarter of the steps is at most 3% below that of the quarter before. */
+    /**
+     * Returns whether the CPU time per message has stopped falling. That is the case if its median over the last
+     * quarter of the warm-up steps is at most 3% below its median over the previous quarter.
+     */
     static boolean isStable(List<Double> cpuPerMessage) {
         int steps = cpuPerMessage.size();
         if (steps < 2) {

@@ -18,8 +18,8 @@ import java.util.regex.Pattern;
 record AddressChecks(BrokerConfig config) {
 
     /**
-     * Matches loopback addresses literally, because a host name may resolve to loopback here and to this machine
-     * elsewhere.
+     * Matches loopback addresses by their text. Host names are not resolved for this check, because a name may resolve
+     * to loopback on this machine and to this machine's real address on other machines.
      */
     private static final Pattern LOOPBACK = Pattern.compile("localhost|127\\.[\\d.]+|::1");
 

@@ -56,7 +56,10 @@ final class BrokerContext {
         this.failure = failure;
     }
 
-    /** Stops the replica after a fatal error. A closed store is not one: the replica is already stopping. */
+    /**
+     * Stops the replica after a fatal error. An error caused by a closed store is ignored, because the replica is then
+     * already stopping.
+     */
     void onFatalError(Throwable cause) {
         if (cause instanceof StoreClosedException) {
             log.debug("a task was cancelled by shutdown replica={}", self, cause);

@@ -95,7 +95,9 @@ final class BrokerListeners {
         TopicTable topics = state.topics();
         LeadershipTracker leadership = leading.leadership();
         leading.clients().onSimpleConsumer((group, read) -> {
-            // Only needed with several broker groups: a single group receives all of the consumer's requests anyway.
+            // A simple consumer polls the broker groups in turn, so fix its start offsets now, or it would miss
+            // messages that arrive before its first poll. With a single broker group this is unnecessary, because that
+            // group receives all of the consumer's requests.
             if (!replica.otherGroups.groups().isEmpty()) {
                 leading.consuming().fixStartOffsets(group, read);
             }
@@ -215,7 +217,8 @@ final class BrokerListeners {
                 finder,
                 group -> state.progress().settings(group).effectiveAttempts(),
                 () -> admin.join().forUsers(),
-                // Replicas of older versions would misinterpret some remoting requests.
+                // Remoting clients are rejected until this feature is enabled, because replicas of older versions would
+                // misinterpret some of their requests.
                 () -> state.features().whyDisabled(Feature.USERS_OF_CLIENTS),
                 new RemotingSendAdmission(
                         replica.rights, replica.quotas, replica.ground.secret, state.features(), replica.timers),

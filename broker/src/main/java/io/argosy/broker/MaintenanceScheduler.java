@@ -79,7 +79,8 @@ final class MaintenanceScheduler implements AutoCloseable {
         try {
             var unused = thread.schedule(() -> runOrStop(task), delayMillis, TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException e) {
-            // The replica is shutting down but is still applying its last entries.
+            // Safe to ignore: this scheduler is already closed, while the stopping replica still applies its last
+            // entries.
         }
     }
 

@@ -189,7 +189,8 @@ final class RemotingMessageFinder implements MessageLookupSource, AutoCloseable 
             Consumer<String> failed) {
         try {
             threads.executeFor(searcher.queue, () -> {
-                // Checked here and not on arrival, because the searches ahead in the queue are charged first.
+                // Check the quota when the search starts, not when it is queued, so that the check includes the
+                // caller's earlier searches.
                 Optional<UserQuota> quota = quotas.of(() -> new AuthenticationResult(searcher.user, ""));
                 Optional<BrokerError> overQuota =
                         quota.flatMap(own -> own.exhausted(TrafficDirection.OUT, nanoClock.getAsLong())

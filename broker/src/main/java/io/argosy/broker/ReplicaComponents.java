@@ -94,7 +94,8 @@ final class ReplicaComponents {
         folder = new BrokerDataDirectory(ground, metrics.metered(disk), stops, lifecycle);
         state = ReplicatedState.of(folder.state);
         lifecycle.onStop("state flush", () -> flushUnlessClosed(state));
-        // Scrapes read the state, so the endpoint stops first. It starts earlier to serve /livez during recovery.
+        // Stop the metrics endpoint before the state store, because scrapes read the state. The endpoint was started
+        // before the store so that it serves /livez during recovery.
         lifecycle.onStop("ops", ops);
         metrics.gauge("argosy.feature.level", "Feature level that the group uses", state.features()::current);
         transport = new GrpcPeerTransport(

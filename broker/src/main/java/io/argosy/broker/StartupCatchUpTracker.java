@@ -26,30 +26,33 @@ final class StartupCatchUpTracker implements StartupCatchUpStatus {
      */
     private static final long ELECTION_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    /** A backlog this small is applied quickly, so redirecting clients is not worthwhile. */
+    /**
+     * A replica that is at most this many log entries behind keeps serving clients, because it catches up too quickly
+     * for a redirect to be worthwhile.
+     */
     private static final long LITTLE_ENTRIES = 1_000;
 
     /**
-     * The backlog above which the leader considers a follower to be catching up. It is higher because a busy follower
-     * always lags slightly.
+     * The lag, in log entries, above which the leader considers a follower to be still catching up. The value is
+     * generous because a busy follower always lags slightly.
      */
     static final long FOLLOWER_LAG_MAX = 20_000;
 
     /**
-     * A replica that reaches its target within this time counts as caught up, because it lacks only the entries written
-     * meanwhile.
+     * If a replica applies everything up to the leader's commit index within this time, it counts as caught up. It then
+     * lacks only the few entries that were written during that time.
      */
     private static final long ROUND_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /**
-     * The limit on catch-up rounds. Without it, a replica that is only as fast as the group's write rate would never
-     * finish.
+     * The maximum number of times that the replica fetches the leader's commit index and catches up to it. Without this
+     * limit, a replica that applies entries only as fast as they are written would never count as caught up.
      */
     private static final int ROUNDS_MAX = 10;
 
     /**
-     * How long to wait for the leader's commit index before using the local one. Every version responds if it is
-     * reachable.
+     * How long to wait for the leader's commit index before using this replica's own commit index instead. A reachable
+     * leader always responds, even if it runs an older version.
      */
     private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
 

@@ -92,7 +92,10 @@ public final class EditableMessage {
         message.getSystemPropertiesBuilder().setDeadLetterQueue(origin);
     }
 
-    /** Addresses a dead-letter message to the topic, and gives remoting consumers all their attempts again. */
+    /**
+     * Prepares a dead-letter message for redelivery: addresses it to the given topic, and resets the retry count that
+     * remoting consumers see.
+     */
     public void markRedriven(String topic) {
         message = RemotingMessageProperties.resetRetryCount(message.build()).toBuilder();
         message.getTopicBuilder().setName(topic);

@@ -9,15 +9,18 @@ import io.argosy.proto.v2.Message;
 import java.util.List;
 import java.util.Optional;
 
-/** Reads and writes the {@link ClassicPart} of a stored message: the data of remoting clients that has no other field. */
+/**
+ * Reads and writes the {@link ClassicPart} of a stored message. That extension holds the attributes of a remoting
+ * client's message for which the stored (gRPC) message format has no field.
+ */
 public final class RemotingMessageProperties {
 
-    /** The number of the unknown field that holds the part. */
+    /** The protobuf field number of the {@link ClassicPart} extension, which is stored as an unknown field. */
     private static final int FIELD = 1000;
 
     private RemotingMessageProperties() {}
 
-    /** Returns the part of the message, or an empty part if it has none. */
+    /** Returns the message's remoting-only attributes, or an empty instance if it has none. */
     public static ClassicPart of(Message message) {
         List<ByteString> parts = message.getUnknownFields().getField(FIELD).getLengthDelimitedList();
         try {
@@ -27,14 +30,14 @@ public final class RemotingMessageProperties {
         }
     }
 
-    /** Replaces the part of the message, and returns the builder. */
+    /** Replaces the message's remoting-only attributes, and returns the builder. */
     public static Message.Builder set(Message.Builder message, ClassicPart part) {
         Field field = Field.newBuilder().addLengthDelimited(part.toByteString()).build();
         return message.setUnknownFields(
                 message.getUnknownFields().toBuilder().addField(FIELD, field).build());
     }
 
-    /** Returns the value of a property in the part of the message. */
+    /** Returns the value of a property among the message's remoting-only attributes. */
     public static Optional<String> property(Message message, String name) {
         return of(message).getPropertiesList().stream()
                 .filter(property -> property.getName().equals(name))

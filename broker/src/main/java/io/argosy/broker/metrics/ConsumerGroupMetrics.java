@@ -168,7 +168,10 @@ public final class ConsumerGroupMetrics {
         return Tags.of("group", group, "topic", topic);
     }
 
-    /** Records the number of omitted groups, and logs a warning when it rises from 0. */
+    /**
+     * Records how many consumer groups are left out of the metrics because there are too many. Logs a warning when that
+     * number rises from 0.
+     */
     private void leaveOut(int count, int told) {
         if (leftOut.getAndSet(count) == 0 && count > 0) {
             log.warn(

@@ -7,12 +7,16 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Computes the gauges for overdue delayed messages and parked transactions. It scans the state store, so it runs only
- * during a scrape. Each scan starts near the first hit of the previous scan, to avoid iterating over deleted rows.
+ * Computes the gauges for overdue delayed messages and for parked transactions (open transactions that have used up
+ * their status checks). It scans the state store, so it runs only during a scrape. Each scan starts near the first hit
+ * of the previous scan, to avoid iterating over deleted rows.
  */
 final class OverdueMessageGauges {
 
-    /** The limit of the count of parked transactions. Counting more would make a scrape too slow. */
+    /**
+     * The maximum number of parked transactions (open, with no status checks left) to count. Counting more would make a
+     * scrape too slow.
+     */
     static final int PARKED_MAX = 10_000;
 
     /** The allowed clock skew: a new message may be due this much earlier than the local time. */

@@ -85,7 +85,8 @@ public final class EmbeddedBrokerGroup implements AutoCloseable {
     }
 
     /**
-     * Returns whether the broker group was removed from the cluster. After a crash, this is known only with a leader.
+     * Returns whether the broker group was removed from the cluster. After a crash, the result is reliable only once
+     * the group has a leader again.
      */
     synchronized boolean areRemoved() {
         return running.values().stream().anyMatch(each -> each.broker.isRemoved());

@@ -10,8 +10,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Reserves a block of ports against other claims in all processes on the machine, even while its servers are not
- * running. The claim keeps one marker port of the block bound, so it ends with its process.
+ * Reserves a block of ports for one cluster, even while its servers are not running. Instances of this class in all
+ * processes on the machine respect the reservation. It works by keeping one port of the block (the marker port) bound,
+ * so it ends when the process exits.
  */
 public final class PortClaim implements AutoCloseable {
 
@@ -39,7 +40,8 @@ public final class PortClaim implements AutoCloseable {
     public static PortClaim take(int groups) {
         for (int base = SEARCH_FROM; base < SEARCH_TO; base += BLOCK) {
             PortClaim claim = new PortClaim(DevPorts.from(base).withGroups(groups));
-            // Bind the markers first: probing a port can prevent another claim's restarting replica from binding it.
+            // Bind the marker ports first, to be sure that no other cluster owns the block. Probing another cluster's
+            // port could prevent its restarting replica from binding that port.
             if (claim.bindMarkers() && claim.ports.areFree()) {
                 return claim;
             }

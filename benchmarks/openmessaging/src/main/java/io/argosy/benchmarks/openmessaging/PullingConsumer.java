@@ -53,7 +53,8 @@ final class PullingConsumer implements BenchmarkConsumer {
                 return;
             } catch (ArgosyException e) {
                 if (!e.retryable()) {
-                    // The benchmark will also report a growing backlog.
+                    // Besides this log line, the stopped consumer shows up as a growing backlog in the benchmark's
+                    // report.
                     log.error("consumer stopped thread={}", thread.getName(), e);
                     return;
                 }

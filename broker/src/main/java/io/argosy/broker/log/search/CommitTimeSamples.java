@@ -51,7 +51,7 @@ final class CommitTimeSamples {
         return OptionalLong.empty();
     }
 
-    /** Drops the pairs up to the given index. */
+    /** Drops the recorded commit times up to the given log index. */
     synchronized void forget(long upToIndex) {
         begin(upToIndex);
         int kept = 0;
@@ -64,7 +64,7 @@ final class CommitTimeSamples {
         count = kept;
     }
 
-    /** Serializes the pairs that cover the entries in [fromIndex, toIndex]. */
+    /** Serializes the (log index, commit time) samples that cover the entries in [fromIndex, toIndex]. */
     synchronized ByteBuffer encode(long fromIndex, long toIndex) {
         ByteBuffer bytes = ByteBuffer.allocate(16 * (count + 1));
         boolean last = false;
@@ -82,7 +82,7 @@ final class CommitTimeSamples {
     }
 
     /**
-     * Looks up an entry's commit time in serialized pairs.
+     * Looks up an entry's commit time in serialized samples.
      *
      * @param bytes the output of {@link #encode}, from the buffer's position to its limit
      */

@@ -12,13 +12,19 @@ import java.util.function.Predicate;
 /** Scans the log range by range, skipping the ranges whose Bloom filter excludes a match. Not thread-safe. */
 final class IndexedLogScanner {
 
-    /** The initial number of entries per step where no filter exists. It starts small, because entries may be large. */
+    /**
+     * The initial number of entries to read per step in a log range that has no Bloom filter. The number starts small,
+     * because entries may be large.
+     */
     private static final int STRIDE_MIN = 64;
 
     private static final int STRIDE_MAX = 4096;
     private static final long STRIDE_BYTES = 1 << 20;
 
-    /** The maximum number of messages buffered to return them newest first: one page. */
+    /**
+     * The maximum number of matches that are buffered so that they can be returned newest first. It equals the size of
+     * one result page.
+     */
     private static final int HELD_MAX = 1000;
 
     private static final long HELD_BYTES_MAX = SearchPageBuilder.BYTES_MAX;

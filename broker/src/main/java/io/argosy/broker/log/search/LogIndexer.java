@@ -63,8 +63,8 @@ public final class LogIndexer implements AutoCloseable {
     private long[] marks = new long[1 << 12];
     private int count;
     /**
-     * Whether an entry of the range was unreadable. Other replicas may repair it, so the range's filter must match
-     * every search.
+     * Whether the log range that is being indexed has an unreadable entry. The range then gets a Bloom filter that
+     * matches every search, because the entry may later be repaired from another replica.
      */
     private boolean damaged;
 
@@ -74,7 +74,10 @@ public final class LogIndexer implements AutoCloseable {
 
     private long seenLogBytes = Long.MAX_VALUE;
     private boolean busy;
-    /** The index below which gaps are left until the write rate falls; 0 if the indexer has skipped nothing. */
+    /**
+     * The log index below which entries were left unindexed because of a high write rate; 0 if none were. The indexer
+     * returns to them when the rate falls.
+     */
     private long skippedTo;
 
     @SuppressWarnings("ThreadPriorityCheck") // The priority is only a hint, and nothing depends on it.
@@ -283,7 +286,9 @@ public final class LogIndexer implements AutoCloseable {
                 damaged ? BloomFilter.all() : BloomFilter.of(marks, distinct),
                 moments.encode(from, to));
         if (skippedTo == 0) {
-            moments.forget(to); // Keep the commit times while gaps remain, because the gaps still need them.
+            // Skipped entries need their commit times when they are indexed later, so drop the times only if nothing
+            // was skipped.
+            moments.forget(to);
         }
         begin(to + 1);
     }

@@ -40,7 +40,10 @@ final class MessageEventCollector {
 
     private static final int EVENTS_MAX = 2000;
 
-    /** The maximum delay between an entry and the evidence of its commit. Later evidence is too imprecise to report. */
+    /**
+     * An entry's commit time is estimated from a later event that proves the commit. If that event is more than this
+     * long after the entry, the estimate is too imprecise to report.
+     */
     private static final long PROOF_MILLIS_MAX = 1000;
 
     /** The events after which a group is finished with a message, unless its offset is reset. */
@@ -57,7 +60,10 @@ final class MessageEventCollector {
     private final List<Event> events = new ArrayList<>();
     private final Set<QueuePosition> places = new HashSet<>();
     private final Map<QueuePosition, String> targetGroups = new HashMap<>();
-    /** The occurrences in which the message became pending, by ticket. */
+    /**
+     * The log entries in which the message was stored as a delayed or half message, by the ID (ticket) of that pending
+     * message.
+     */
     private final Map<Long, MessageOccurrence> waiting = new HashMap<>();
 
     private final Map<GroupPosition, Lease> leases = new HashMap<>();
@@ -100,9 +106,9 @@ final class MessageEventCollector {
     }
 
     /**
-     * Sets the event's commit time from the earliest evidence: this replica applied the entry, or the message was
-     * delivered, which happens only after a commit. Late evidence is ignored, because it can be minutes off on a
-     * replica that was down.
+     * Estimates when the event's log entry was committed. It uses the earlier of two times that prove a commit: when
+     * this replica applied the entry, and when the message was delivered. A time long after the entry is ignored,
+     * because it can be minutes too late on a replica that was down.
      */
     private Event withCommitTime(Event event) {
         LongStream taken = events.stream()
@@ -143,8 +149,8 @@ final class MessageEventCollector {
     }
 
     /**
-     * Returns whether the consumer group receives the copy at this position, which may have been redriven to another
-     * group.
+     * Returns whether the consumer group receives the copy of the message at this queue position. A copy that was
+     * redriven from a dead-letter queue may be addressed to one other group only.
      */
     boolean isFor(String group, QueuePosition place) {
         return targetGroups.getOrDefault(place, group).equals(group);
@@ -193,8 +199,9 @@ final class MessageEventCollector {
     }
 
     /**
-     * Returns whether a conditional enqueue was rejected because its condition no longer held when the entry was
-     * applied. Returns false if the message may have been deleted since.
+     * Returns whether a log entry failed to add the message to its queue, because the entry's precondition no longer
+     * held when it was applied. Returns false if this cannot be determined because the message may have been deleted
+     * since.
      */
     private boolean wasRejected(int topicId, int queueId, long logIndex, int ordinal) {
         QueueIndex queues = messages.stored().queues();
@@ -340,8 +347,8 @@ final class MessageEventCollector {
         } else if (change instanceof ProgressChange.Acked acked) {
             if (offset >= acked.first() && offset < acked.first() + acked.count()) {
                 Lease lease = leases.remove(reader);
-                // An acknowledgement without a delivery means that filters skipped the message. An offset change also
-                // counts as a skip.
+                // The message was skipped, not processed, if it was never delivered (no filter matched it) or if this
+                // entry changes the group's offset.
                 if (lease == null || moves.getOrDefault(reader, 0L) == entry.index()) {
                     passedOver(entry, reader);
                 } else {
@@ -368,8 +375,8 @@ final class MessageEventCollector {
 
     /** Records that the group skipped the message, unless the group had already finished with it. */
     private void passedOver(LogEntry entry, GroupPosition reader) {
-        // In a FIFO queue, one skip first moves back to the oldest in-flight message and then forward, so drop that
-        // reset event.
+        // In a FIFO queue, a skip is logged as a reset back to the oldest in-flight message followed by a move forward.
+        // Drop the event of that reset, because it is only a step of the skip.
         events.removeIf(event -> event.logIndex() == entry.index()
                 && event.what() == EventType.WENT_BACK
                 && reader.equals(readerOf(event)));

@@ -28,7 +28,10 @@ record MessageOccurrence(
         Optional<ConditionalEnqueue.Cause> cause,
         ByteBuffer bytes) {
 
-    /** Returns the ticket that identifies the message while it is pending. */
+    /**
+     * Returns the ID (ticket) of the message while it waits as a delayed or half message. The ID encodes its position
+     * in the log.
+     */
     long ticket() {
         return PendingMessage.ticket(logIndex, ordinal);
     }

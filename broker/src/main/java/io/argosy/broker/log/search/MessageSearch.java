@@ -36,7 +36,7 @@ public final class MessageSearch {
     /** The position before the first message ever stored. */
     static final SearchPosition ORIGIN = SearchPosition.before(0);
 
-    /** One fifth of the caller's remaining deadline is reserved for sending the response. */
+    /** The divisor of the caller's remaining time that gives the time reserved for sending the response: one fifth. */
     private static final int ANSWER_PARTS = 5;
 
     private static final Duration LIFE_TIME_DEFAULT = Duration.ofSeconds(8);
@@ -95,7 +95,8 @@ public final class MessageSearch {
                     "'" + query.next() + "' is not a valid position to continue the search from");
         }
         SearchPosition end = SearchPosition.after(applied());
-        // A replica that just started may be behind the position that an earlier page returned.
+        // The continuation token may point beyond this replica's applied log, because the replica may have just
+        // restarted.
         boolean isAhead = next.filter(at -> at.compareTo(end) > 0).isPresent();
         Page page = find(query, isAhead ? Optional.of(end) : next, end);
         SearchPosition after = isAhead && !query.newestFirst() ? next.get() : end;
@@ -251,7 +252,7 @@ public final class MessageSearch {
                 dueMillis);
     }
 
-    // Methods that are also used to build message histories.
+    // The following methods are also used to build message histories.
 
     /** Creates a search with the time and byte budget of one page. */
     private IndexedLogScanner search() {

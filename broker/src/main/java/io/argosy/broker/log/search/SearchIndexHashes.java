@@ -31,7 +31,10 @@ final class SearchIndexHashes {
     /** The number of low offset bits that are ignored, so that 256 consecutive offsets share one hash. */
     private static final int BLOCK_BITS = 8;
 
-    /** A change that spans more offset blocks than this is indexed under the hash of the whole queue. */
+    /**
+     * The maximum number of offset blocks (256 offsets each) that are indexed for one change of a consumer group's
+     * progress. A larger change is indexed under a single hash for the whole queue.
+     */
     private static final int BLOCKS_MAX = 64;
 
     // A separate seed for each kind of hash.
@@ -64,8 +67,8 @@ final class SearchIndexHashes {
     }
 
     /**
-     * Returns the hash of a message key. It excludes the topic, because probing once for each of a thousand topics
-     * would always give a false positive.
+     * Returns the hash of a message key. The hash does not include the topic. Otherwise a search in a thousand topics
+     * would test a thousand hashes against each Bloom filter, and would always get a false positive.
      */
     static long ofKey(String key) {
         return BytesHash.hash(key, KEY);

@@ -22,10 +22,12 @@ import java.util.function.LongPredicate;
  */
 record TopicMessagePager(QueueIndex queues, QueueReader reader) {
 
-    /** The number of messages read at once from a run when the query has a filter. */
+    /** The number of consecutive messages of a queue that are read in one step when the query has a filter. */
     private static final int FILTERED_AT_ONCE = 1024;
 
-    /** The next run of a queue: messages that are consecutive in both the queue and the log. */
+    /**
+     * The next messages to read from one queue. They form a run: they are consecutive in both the queue and the log.
+     */
     private record QueueHead(int queueId, MessageRun run) {
         SearchPosition first() {
             return new SearchPosition(run.logIndex(), run.firstOrdinal());
@@ -70,7 +72,10 @@ record TopicMessagePager(QueueIndex queues, QueueReader reader) {
         return page.end(rest, bytes, 0);
     }
 
-    /** Returns the offset at which the queue continues. Skips the whole run if none of it was readable. */
+    /**
+     * Returns the queue offset at which to continue after reading a run of consecutive messages. Skips the whole run if
+     * none of its messages was readable.
+     */
     private static long following(MessageRun run, List<StoredMessage> read, boolean newestFirst) {
         if (read.isEmpty()) {
             return newestFirst ? run.baseOffset() : run.endOffset();
@@ -99,7 +104,7 @@ record TopicMessagePager(QueueIndex queues, QueueReader reader) {
                 first.logIndex(), newestFirst ? first.ordinal() + head.run.count() : first.ordinal() - 1);
     }
 
-    /** Shortens a long run to the number of messages that the page may need. */
+    /** Shortens a long run of consecutive messages to the number that the result page may need. */
     private static MessageRun few(MessageRun run, MessageSearchQuery query) {
         int most = query.filter().isAll() ? Math.max(1, query.limit()) : FILTERED_AT_ONCE;
         if (run.count() <= most) {
@@ -110,7 +115,10 @@ record TopicMessagePager(QueueIndex queues, QueueReader reader) {
                 : run.between(run.baseOffset(), run.baseOffset() + most);
     }
 
-    /** Reads a run in result order. Omits messages that were just deleted or are corrupt on this replica. */
+    /**
+     * Reads a run of consecutive messages, in the order of the results. Omits messages that were just deleted or are
+     * corrupt on this replica.
+     */
     private List<StoredMessage> read(MessageRun run, boolean newestFirst) {
         List<StoredMessage> messages = new ArrayList<>(reader.read(List.of(run), SearchPageBuilder.BYTES_MAX)
                 .exceptionally(TopicMessagePager::nothingIfMissing)
@@ -119,7 +127,8 @@ record TopicMessagePager(QueueIndex queues, QueueReader reader) {
             return messages;
         }
         if (messages.size() < run.count() && run.count() > 1) {
-            // The run exceeded the byte limit, and its newest messages are needed first, so read its second half.
+            // The messages did not all fit into one read. Read only the second half, because the newest messages are
+            // needed first.
             return read(run.between(run.baseOffset() + run.count() / 2, run.endOffset()), true);
         }
         Collections.reverse(messages);
@@ -134,7 +143,7 @@ record TopicMessagePager(QueueIndex queues, QueueReader reader) {
         throw new CompletionException(cause);
     }
 
-    /** Returns the offset at which reading starts, or below which it starts for a newest-first query. */
+    /** Returns the queue offset at which the page starts. A newest-first query reads the messages below this offset. */
     private long begin(MessageSearchQuery query, int queueId, Optional<SearchPosition> next, SearchPosition end) {
         int topicId = query.topicId();
         if (next.isEmpty() && !query.newestFirst()) {
@@ -164,7 +173,10 @@ record TopicMessagePager(QueueIndex queues, QueueReader reader) {
                 .map(run -> new QueueHead(queueId, run));
     }
 
-    /** Returns the run at the offset, or before it for a newest-first query, if it is within the query's time range. */
+    /**
+     * Returns the queue's next consecutive messages: those from the offset on, or those before it for a newest-first
+     * query. Returns empty if they are outside the query's time range.
+     */
     private Optional<QueueHead> head(MessageSearchQuery query, int queueId, long offset, SearchPosition end) {
         return query.newestFirst()
                 ? queues.before(query.topicId(), queueId, offset)

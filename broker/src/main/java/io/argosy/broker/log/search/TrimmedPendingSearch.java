@@ -13,8 +13,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
 /**
- * Searches the pending messages whose log entries were trimmed, so that only the state store has them. They keep their
- * original log positions.
+ * Searches the delayed and half messages whose log entries were already deleted, so that only the state store has them.
+ * Their search positions are still their original log positions.
  */
 record TrimmedPendingSearch(PendingMessageTable waiting) {
 
@@ -51,12 +51,12 @@ record TrimmedPendingSearch(PendingMessageTable waiting) {
         return isLeft[0] ? Optional.of(position(last[0])) : Optional.empty();
     }
 
-    /** Returns the lowest ticket after the position. */
+    /** Returns the lowest pending message ID (ticket) after the log position. These IDs are ordered by log position. */
     private static long ticketAfter(SearchPosition position) {
         return PendingMessage.ticket(position.logIndex(), 0) + Math.min(position.ordinal() + 1, 1 << ORDINAL_BITS);
     }
 
-    /** Returns the lowest ticket at or after the position. */
+    /** Returns the lowest pending message ID (ticket) at or after the log position. */
     private static long ticketFrom(SearchPosition position) {
         return PendingMessage.ticket(position.logIndex(), 0) + Math.max(position.ordinal(), 0);
     }

@@ -90,9 +90,10 @@ final class AdminCall<A> {
     }
 
     /**
-     * Returns the timestamp for a settings change, or 0 if the feature level cannot store one.
+     * Returns the timestamp to store with a settings change, or 0 if the broker group's feature level cannot store one.
      *
-     * @param said the caller's timestamp; ignored if more than a day ahead, because it would override later changes
+     * @param said the timestamp that the caller sent. If it is more than a day in the future, the current time is used
+     *     instead, because the newest timestamp wins and later changes would be lost
      */
     long changeTime(long said, long nowMillis) {
         if (!parts.state().features().isOn(Feature.SPREAD)) {
@@ -121,7 +122,10 @@ final class AdminCall<A> {
         }
     }
 
-    /** Works like {@link #onLeader(Runnable)}, but responds with {@code other} if the leader does not respond quickly. */
+    /**
+     * Runs the action on the leader, like {@link #onLeader(Runnable)}. If the leader does not respond quickly, sends
+     * {@code other} as a fallback response.
+     */
     void onLeaderOr(A other, Runnable action) {
         RaftStatus status = parts.node().status();
         if (status.leading()) {

@@ -113,7 +113,8 @@ final class AdminRpcTable {
                         withinQuota(Resource.TOPIC, AdminRpcTable::restoredName, deleted::undeleteTopic)));
         row(
                 AdminGrpc.getUndeleteGroupMethod(),
-                // The restored group includes its consumers' failure reasons.
+                // Requires the subscribe permission, because a restored group exposes the failure reasons that its
+                // consumers reported.
                 toUndelete(Resource.GROUP, Action.SUBSCRIBE),
                 AuditRule.ofGroup("undelete group", UndeleteRequest::getDryRun),
                 atLeader(
@@ -208,8 +209,8 @@ final class AdminRpcTable {
                 letters::redriveToGroup);
         row(
                 AdminGrpc.getBuryMessageMethod(),
-                // The dead-letter message contains the whole message, which all readers of the group's dead-letter
-                // queue can see.
+                // Also requires the permission to read the topic, because the whole message becomes visible to all
+                // readers of the group's dead-letter queue.
                 RequiredAccess.rights(request ->
                         List.of(group(Action.MANAGE, request.getGroup()), topic(Action.SUBSCRIBE, request.getTopic()))),
                 AuditRule.ofGroup("make a dead letter"),
@@ -286,7 +287,7 @@ final class AdminRpcTable {
                 RequiredAccess.superuser(),
                 AuditRule.bestEffort("forget missing rights", request -> !request.getForget()),
                 settings::missing);
-        // Not audited, because it only encrypts and stores nothing.
+        // Not audited, because this RPC only encrypts a value and changes no state.
         unaudited(
                 AdminGrpc.getSealSecretMethod(),
                 RequiredAccess.superuser(),
@@ -334,7 +335,7 @@ final class AdminRpcTable {
         return service.build();
     }
 
-    @SuppressWarnings("unchecked") // Each row is stored under the RPC that has its request type.
+    @SuppressWarnings("unchecked") // The cast is safe: each row is stored under its own RPC.
     <Q> RpcPolicy<Q> row(MethodDescriptor<Q, ?> method) {
         return (RpcPolicy<Q>)
                 Optional.ofNullable(rows.get(method.getFullMethodName())).orElseThrow();
@@ -424,9 +425,10 @@ final class AdminRpcTable {
     }
 
     /**
-     * Returns the permissions needed for a recall handle or transaction ID. An invalid or foreign handle needs none,
-     * because the handler rejects it. An unknown topic needs the permission to manage the cluster, because the leader
-     * may know the topic and does not check permissions again.
+     * Returns the permissions needed to act on a delayed message or a transaction, given its recall handle or
+     * transaction ID. A handle that is invalid or belongs to another broker group needs none, because the handler
+     * rejects it. If this replica does not know the topic, the permission to manage the cluster is required, because
+     * the leader may know the topic and does not check permissions again.
      */
     private List<AccessPermission> ofHandle(String handle) {
         return RecallHandle.decode(handle)
@@ -440,8 +442,9 @@ final class AdminRpcTable {
     }
 
     /**
-     * Returns the permissions needed to manage the topic. A caller who may not see the topic gets the same error as for
-     * an unknown topic, so that permission is listed first.
+     * Returns the permissions needed to manage the topic. If the caller may not see the topic, the permission to manage
+     * the cluster is listed first. The caller then gets the same error as for an unknown topic, which hides that the
+     * topic exists.
      */
     private static List<AccessPermission> toManage(String topic) {
         AccessPermission right = topic(Action.MANAGE, topic);

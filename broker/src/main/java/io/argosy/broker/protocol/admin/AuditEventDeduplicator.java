@@ -28,7 +28,7 @@ final class AuditEventDeduplicator {
                 : OptionalLong.empty();
     }
 
-    /** Marks a finished change as repeatable under the same audit event. */
+    /** Records that the caller may repeat a finished change without creating another audit event. */
     synchronized void allowReuse(String caller, String change, long number, long nowNanos) {
         noted.remove(caller);
         if (noted.size() == MAX) {

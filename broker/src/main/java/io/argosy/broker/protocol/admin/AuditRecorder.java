@@ -37,11 +37,15 @@ final class AuditRecorder {
     /** Logs one line per audit event, for external log collectors. */
     private static final Logger log = LoggerFactory.getLogger("audit");
 
-    /** The number of events retained per user and kind. One user's events never evict those of another user. */
+    /**
+     * The number of audit events retained for each combination of user and event kind. One user's events never evict
+     * those of another user.
+     */
     private static final int KEPT_OF_A_USER = 1_000;
 
     /**
-     * The number of events retained for changes to users and permissions, and per kind for callers that are not users.
+     * The number of audit events retained in each category that does not belong to a user. Changes to users and
+     * permissions are one such category. Callers that are not users have one category per event kind.
      */
     private static final int KEPT = 10_000;
 
@@ -81,8 +85,9 @@ final class AuditRecorder {
     }
 
     /**
-     * Returns whether events other than changes are recorded. They need separate retention limits, or they would evict
-     * the changes.
+     * Returns whether the audit log also records failed logins, denied requests and message reads. This requires the
+     * feature that gives each kind of event its own retention limit, because these events would otherwise evict the
+     * recorded changes.
      */
     boolean recordsAllKinds() {
         return parts.state().features().isOn(Feature.AUDIT_ROOMS);

@@ -22,13 +22,14 @@ import java.time.InstantSource;
 import java.util.Optional;
 
 /**
- * Handles the admin requests for cluster settings, such as users and permissions. Any replica serves reads. The leader
- * of the settings' home broker group executes changes.
+ * Handles the admin requests for cluster settings, such as users and permissions. Any replica serves reads. Changes are
+ * executed by the leader of the one broker group that owns the settings (their home group).
  */
 record ClusterSettingsCommands(AdminDependencies parts, InstantSource clock) {
 
     /**
-     * The maximum number of missing permissions in one response. An operator grants more than that in several rounds.
+     * The maximum number of missing permissions that one response lists. If there are more, the operator grants the
+     * listed ones and asks again.
      */
     private static final int MISSING_MAX = 1000;
 
@@ -127,8 +128,9 @@ record ClusterSettingsCommands(AdminDependencies parts, InstantSource clock) {
         try {
             return Optional.of(ClusterSettings.parseFrom(settings.content()));
         } catch (InvalidProtocolBufferException e) {
-            return Optional
-                    .empty(); // Written by a newer version. Users were authenticated against the previous settings.
+            // The settings were written by a newer version and cannot be parsed. Users were authenticated against the
+            // previous settings.
+            return Optional.empty();
         }
     }
 

@@ -32,7 +32,8 @@ final class ClusterSettingsDiff {
     /**
      * Returns the differences as comma-separated text.
      *
-     * @param before this replica's settings; if the home group's leader has newer ones, it rejects the change
+     * @param before this replica's copy of the settings. If the copy is outdated, the leader that owns the settings
+     *     rejects the change
      */
     static String text(Optional<ReplaceClusterSettings> before, SettingsTable after) {
         try {

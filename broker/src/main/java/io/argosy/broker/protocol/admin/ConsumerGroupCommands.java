@@ -103,7 +103,8 @@ record ConsumerGroupCommands(AdminDependencies parts, InstantSource clock) {
         if (parts.state().progress().group(request.getName()).isPresent()) {
             describeSettled(request, call);
         } else {
-            // A consumer receives its first messages shortly before its group is written to the log.
+            // The group may exist without being stored yet, because a consumer gets its first messages shortly before
+            // its group is written to the log. Wait for pending writes first.
             parts.consuming().whenApplied(Context.current().wrap(() -> describeSettled(request, call)));
         }
     }
@@ -230,7 +231,8 @@ record ConsumerGroupCommands(AdminDependencies parts, InstantSource clock) {
         parts.leading().remotingGroups().forget(name, anyTopic -> true);
         parts.leading().offsetConsumers().groupDeleted(name);
         if (!stored) {
-            // A broadcast group has no offsets, so only its record existed, and there is nothing to restore.
+            // A broadcast group has no stored offsets. It is fully deleted by now, and there is nothing to keep for a
+            // later restore.
             call.end(AdminResponses.OK);
             return;
         }
@@ -310,7 +312,10 @@ record ConsumerGroupCommands(AdminDependencies parts, InstantSource clock) {
         return parts.leading().clients().filters(group, topic).orElse(Set.of());
     }
 
-    /** Returns the filters to display. Falls back to those of remoting consumers, which a new leader learns first. */
+    /**
+     * Returns the group's filters for the topic, for display. If no live consumer has reported one, returns the filters
+     * of the group's remoting consumers, which a new leader learns earlier.
+     */
     private Stream<GroupFilter> shownFilters(String group, String topic) {
         Set<MessageFilter> all = filters(group, topic);
         return all.isEmpty()

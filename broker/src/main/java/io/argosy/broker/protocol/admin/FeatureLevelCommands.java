@@ -26,8 +26,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Handles the admin requests that show, hold and raise the feature level, and checks that a new replica supports the
- * broker group's level.
+ * Handles the admin requests that show the broker group's feature level (comparable to Kafka's metadata version), keep
+ * it from rising, or raise it. Also checks that a new replica supports that level.
  */
 record FeatureLevelCommands(FeatureLevelComponents upgrade, PeerAdminClient others) {
 

@@ -23,8 +23,8 @@ record GroupSettingCommands(AdminDependencies parts, InstantSource clock) {
     private static final int ATTEMPTS_MAX = 1000;
     private static final int DELAYS_MAX = 64;
     /**
-     * The longest retention of an unused filter. It equals the default time for which a full topic retains messages for
-     * an unused group.
+     * The longest time for which a group may keep a filter that no consumer uses. It equals the default time for which
+     * a full topic retains messages for an inactive consumer group.
      */
     private static final Duration KEEP_FILTERS_MAX = Duration.ofDays(7);
 
@@ -75,8 +75,8 @@ record GroupSettingCommands(AdminDependencies parts, InstantSource clock) {
     }
 
     /**
-     * Returns why the start position cannot be changed. Only the leader knows the consumers, and a follower forwards
-     * the request to it.
+     * Returns why the group's start position cannot be changed, or empty if it can. Only the leader checks this,
+     * because only it knows the consumers. A follower returns empty and then forwards the request to the leader.
      */
     private Optional<String> startProblem(String name, ConsumerGroupSettings wanted) {
         boolean changesStart = wanted.start().isPresent()
@@ -136,8 +136,9 @@ record GroupSettingCommands(AdminDependencies parts, InstantSource clock) {
     }
 
     /**
-     * Returns the requested acknowledgement timeout. Below its feature level, a request to restore the default changes
-     * nothing and must not reach the log.
+     * Returns the requested acknowledgement timeout. Returns empty while the feature level does not support this
+     * setting, because the setting must then not be written to the log. In that case the request can only ask for the
+     * default, so nothing is lost.
      */
     private Optional<Duration> ackTimeout(ConfigureGroupRequest request) {
         return request.hasAckTimeoutMillis() && parts.state().features().isOn(Feature.ACK_TIMEOUT)
@@ -146,8 +147,8 @@ record GroupSettingCommands(AdminDependencies parts, InstantSource clock) {
     }
 
     /**
-     * Returns the requested policy. Below its feature level, every group uses the default and the log cannot store the
-     * setting.
+     * Returns the requested policy for when all of a group's messages fail. Returns empty while the feature level does
+     * not support this setting: the log cannot store it, and every group uses the default.
      */
     private Optional<ConsumerGroupSettings.AllFailPolicy> ifAllFail(ConfigureGroupRequest request) {
         if (!request.hasIfAllFail() || !parts.state().features().isOn(Feature.GROUPS_WAIT)) {

@@ -85,7 +85,10 @@ final class MessageSearchCommands {
 
     private final SearchLimiter forSecret = new SearchLimiter(2);
 
-    /** Allows one more search than a single user has threads, so that one user cannot take all permits. */
+    /**
+     * Limits the concurrent searches of all users. The limit is one more than the number of threads that a single user
+     * can occupy, so that one user cannot block all others.
+     */
     private final SearchLimiter forUsers = new SearchLimiter(3);
 
     private final TopicCatalog topics;
@@ -152,8 +155,8 @@ final class MessageSearchCommands {
     }
 
     /**
-     * Returns whether a user is searching by ID or key. The number of bytes read would then reveal whether some topic
-     * has such a message.
+     * Returns whether a user is searching by ID or key. The response may then have to omit the number of bytes read,
+     * because that number would reveal whether a topic that the user may not see has a matching message.
      */
     private static boolean isGuess(String idOrKey) {
         return AdminCaller.current().isUser() && !idOrKey.isEmpty();

@@ -64,7 +64,8 @@ record MessageVisibility(AdminCaller operator, TopicCatalog topics) {
         try {
             return withoutContent(Message.parseFrom(message.duplicate())).toByteString();
         } catch (InvalidProtocolBufferException e) {
-            return ByteString.EMPTY; // Callers who may read the content get the raw bytes and see the parse error.
+            // Hide a message that cannot be parsed. Only callers who may read its content get the raw bytes.
+            return ByteString.EMPTY;
         }
     }
 

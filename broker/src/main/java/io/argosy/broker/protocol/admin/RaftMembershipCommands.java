@@ -43,8 +43,8 @@ record RaftMembershipCommands(AdminDependencies parts, FeatureLevelCommands feat
     }
 
     /**
-     * Returns whether this replica decided as the leader: only a leader succeeds or gives a reason. A forwarded
-     * response already carries the leader's ID.
+     * Returns whether the result was produced by this replica as the leader. Only a leader can succeed or give a reason
+     * for a rejection. A forwarded response already carries the leader's ID.
      */
     private static boolean isOfLeader(AdminStatus status, String reason) {
         return status.getCode() == AdminCode.ADMIN_CODE_OK || !reason.isEmpty();
@@ -82,8 +82,8 @@ record RaftMembershipCommands(AdminDependencies parts, FeatureLevelCommands feat
     }
 
     /**
-     * Encodes the addresses for the membership entry, which is the replica directory's only source for a new replica's
-     * addresses.
+     * Encodes a new replica's client and admin addresses for the Raft membership entry. The other replicas learn these
+     * addresses only from that entry.
      */
     private static String services(HostPort client, HostPort admin) {
         return AdminDependencies.SERVICE_CLIENT + client + "," + AdminDependencies.SERVICE_ADMIN + admin;

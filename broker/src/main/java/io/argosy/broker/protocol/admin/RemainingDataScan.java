@@ -162,7 +162,8 @@ final class RemainingDataScan {
             }
             return ++looks[0] < looksMax;
         };
-        // This scan order cannot miss a message that is moved from the log to its own row concurrently.
+        // Scan the pending messages that are stored in the log first, then those copied to the state store. In this
+        // order, a message that is copied during the scan is not missed.
         state.pending().scanInLogBackwards(count);
         if (looks[0] < looksMax) {
             state.pending().scanOwnRows(0, Long.MAX_VALUE, true, count);

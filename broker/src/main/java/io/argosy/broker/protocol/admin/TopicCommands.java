@@ -42,7 +42,10 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.stream.IntStream;
 
-/** Handles the admin requests that create, spread, alter, delete, list and describe topics. */
+/**
+ * Handles the admin requests that create, alter, delete, list and describe topics, or extend (spread) a topic to
+ * another broker group.
+ */
 record TopicCommands(AdminDependencies parts, InstantSource clock) {
 
     /**
@@ -52,8 +55,8 @@ record TopicCommands(AdminDependencies parts, InstantSource clock) {
     private static final int QUEUES_LOOKED_AT_MAX = 256;
 
     /**
-     * The limit on consumer groups times queues when a topic is spread, because one log entry writes a row for each
-     * pair.
+     * The maximum number of (consumer group, queue) pairs when a topic is extended to another broker group. The number
+     * is limited because a single log entry writes a row for each pair.
      */
     private static final int READ_QUEUES_MAX = 200_000;
 

@@ -139,7 +139,10 @@ public final class BrokerGroupRouteCache implements RemoteTopicLocator, AutoClos
         return own;
     }
 
-    /** Returns the incarnation number of a replica of this group, or 0 if no name server has reported it. */
+    /**
+     * Returns a number that changes whenever the given replica of this group restarts, or 0 if no name server has
+     * reported it.
+     */
     public long process(int replicaId) {
         return own.stream()
                 .flatMap(group -> group.replicas().stream())
@@ -150,7 +153,8 @@ public final class BrokerGroupRouteCache implements RemoteTopicLocator, AutoClos
     }
 
     /**
-     * Returns {@link Replica#createsByName} for a replica of this group, or false if no name server has reported it.
+     * Returns whether a replica of this group runs an older version that auto-creates topics only in the first broker
+     * group by name. Returns false if no name server has reported the replica.
      */
     public boolean createsByName(int replicaId) {
         return own.stream()

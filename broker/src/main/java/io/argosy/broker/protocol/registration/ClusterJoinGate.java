@@ -33,10 +33,11 @@ public final class ClusterJoinGate {
     private int looks;
 
     /**
-     * Creates the gate.
+     * Creates the check that keeps a new broker group closed to clients until it has the cluster's settings.
      *
      * @param others the broker groups that may have settings; empty until a name server has responded
-     * @param groupSettingsTaken see {@link TopicAndGroupSettingsSync#isSynced}
+     * @param groupSettingsTaken whether the group can stop waiting for consumer group settings; see
+     *     {@link TopicAndGroupSettingsSync#isSynced}
      */
     public ClusterJoinGate(
             ClusterSettingsApplier settings,
@@ -59,8 +60,9 @@ public final class ClusterJoinGate {
     }
 
     private boolean knowsUsers() {
-        // If all groups of a cluster start together, none finds another. Name servers drop groups that are permanently
-        // gone.
+        // The users are known if this group has the cluster settings, or if no other group has any. The list of other
+        // groups is empty if all groups of a cluster start together, or if name servers have dropped the others as
+        // permanently gone.
         return settings.current().isPresent()
                 || noneElsewhere
                 || others.get().filter(List::isEmpty).isPresent();

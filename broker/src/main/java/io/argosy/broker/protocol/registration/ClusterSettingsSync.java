@@ -17,15 +17,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Copies newer cluster settings from other broker groups. The leader polls them, mostly the settings' home group, and
- * proposes newer settings to its own log. In a new group, every replica polls until it knows whether any settings
- * exist.
+ * Copies newer cluster settings from other broker groups. The leader polls them, mostly the group that owns the
+ * settings (the home group), and proposes newer settings to its own log. In a new group, every replica polls until it
+ * knows whether any settings exist.
  */
 public final class ClusterSettingsSync {
 
     private static final Logger log = LoggerFactory.getLogger(ClusterSettingsSync.class);
 
-    /** Every nth poll goes to the next group in turn instead of the home group, to discover that the home has moved. */
+    /**
+     * Polls normally go to the broker group that owns the cluster settings. Every nth poll goes to the next group in
+     * turn instead, to discover whether the owner has changed.
+     */
     private static final int OTHERS_EVERY = 5;
 
     private final LeaderLayer leading;

@@ -148,7 +148,8 @@ public final class TopicAndGroupSettingsSync {
             if (news.isEmpty() || !copies.getAsBoolean()) {
                 return CompletableFuture.completedFuture(news.isEmpty());
             }
-            // The page is requested again until the feature level here allows the rest.
+            // Leave out the settings that this group's feature level does not support yet. The page then counts as
+            // incomplete, and is requested again until the level supports them.
             boolean complete = !news.removeIf(copy -> !own.isSupported(copy));
             if (news.isEmpty()) {
                 return CompletableFuture.completedFuture(false);

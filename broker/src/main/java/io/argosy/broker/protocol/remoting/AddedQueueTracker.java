@@ -17,7 +17,10 @@ import java.util.function.ToIntFunction;
  */
 final class AddedQueueTracker {
 
-    /** Ten route refreshes. A consumer that has not pulled a queue on this connection by then pulls it elsewhere. */
+    /**
+     * How long an added queue is tracked: ten route refreshes of the client. If the consumer has not pulled the queue
+     * on this connection by then, it pulls the queue from another replica.
+     */
     static final Duration RETENTION = Duration.ofMinutes(5);
 
     private static final class Topic {

@@ -153,8 +153,9 @@ record AdminChangeHandler(AdminQueryHandler tools, BooleanSupplier leads) {
     }
 
     /**
-     * Tools send a reset of a whole topic to every replica. Only the leader applies it, because each reset pauses the
-     * consumers for 10 s. They send a reset of one queue to a single replica, which may be a follower.
+     * Resets a consumer group's offsets. Tools send a reset of a whole topic to every replica, and only the leader
+     * applies it, because each reset pauses the consumers for 10 s. Tools send a reset of one queue to a single
+     * replica, which may be a follower.
      */
     void seek(RemotingRequest request) {
         boolean oneQueue = request.numberOr("queueId", -1) >= 0;
@@ -173,7 +174,8 @@ record AdminChangeHandler(AdminQueryHandler tools, BooleanSupplier leads) {
         } else {
             seek.setTimeMillis(millis);
         }
-        // Tools commit an explicit offset first and never set isForce with it, so the offset is not behind the group.
+        // Without isForce, a reset may only move offsets backward. An explicit offset is exempt, because tools never
+        // set isForce with one, and they commit that offset first, so it is never before the group's offset.
         if (!seek.hasOffset() && request.textOr("isForce", "true").equals("false")) {
             seekBack(request, seek);
         } else {

@@ -86,7 +86,8 @@ final class AdminStatisticsHandler {
         traffic(table, sample("in " + request.user, written), "msgPutTotal", "putTps");
         MessageRateTracker.CounterHistory consumed = sample("out " + request.user, done);
         traffic(table, consumed, "msgGetTotal", "getTotalTps", "getTransferredTps", "getTransferedTps");
-        // Tools require these entries, although Argosy has no such queues and no such lock.
+        // Report 0 for RocketMQ's thread pool queues and page cache lock. Argosy has neither, but tools require these
+        // entries.
         for (String number : List.of(
                 "sendThreadPoolQueueSize",
                 "pullThreadPoolQueueSize",
@@ -191,7 +192,8 @@ final class AdminStatisticsHandler {
     }
 
     private MessageRateTracker.CounterHistory done(String group, String topic, List<GroupQueueInfo> queues) {
-        // Unknown names share one entry, so that they cannot evict the entries of existing groups.
+        // All unknown groups and topics share one counter, so that queries for them cannot evict the counters of
+        // existing groups.
         return sample(
                 queues.isEmpty() ? "" : "group " + group + ' ' + topic, sum(queues, AdminStatisticsHandler::done));
     }

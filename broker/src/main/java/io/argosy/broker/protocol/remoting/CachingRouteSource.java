@@ -5,8 +5,9 @@ import java.time.InstantSource;
 import java.util.List;
 
 /**
- * Routes whose {@link #ownGroups} may be a few milliseconds old. Every message ID that a remoting client gets names the
- * leader's address, and describing the broker group for each ID would cost more than storing the message. Any thread.
+ * A route source that caches {@link #ownGroups} for a few milliseconds. Every message ID that a remoting client gets
+ * contains the leader's address, and looking that address up for each ID would cost more than storing the message.
+ * Thread-safe.
  */
 final class CachingRouteSource implements RouteSource {
 

@@ -46,7 +46,10 @@ record CombinedProducerStreams(ProducerStreams grpc, RemotingClientRegistry remo
         return topics;
     }
 
-    /** Leaves out topics with remoting producers, whose user is checked when a producer of the group is selected. */
+    /**
+     * Returns the users of the gRPC producers, by topic. Topics with remoting producers are left out, because the user
+     * of a remoting producer is checked later, when one is selected for a status check.
+     */
     @Override
     public Map<String, Set<String>> usersByTopic() {
         Map<String, Set<String>> users = new HashMap<>(grpc.usersByTopic());

@@ -6,7 +6,7 @@ import java.net.UnknownHostException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** Resolves host names without blocking the caller. Any thread. */
+/** Resolves host names without blocking the caller. Callable from any thread. */
 @FunctionalInterface
 public interface HostResolver {
 

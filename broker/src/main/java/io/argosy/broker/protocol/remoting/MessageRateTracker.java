@@ -14,7 +14,8 @@ import java.util.Map;
 final class MessageRateTracker {
 
     /**
-     * The maximum number of counters, for topics and for groups in topics. The least recently queried one is evicted.
+     * The maximum total number of counters, where each topic and each (consumer group, topic) pair has one. Beyond this
+     * limit, the least recently queried counter is evicted.
      */
     static final int COUNTS_MAX = 5000;
 
@@ -55,7 +56,10 @@ final class MessageRateTracker {
 
         private Sample newest;
 
-        /** The sample from which the rate is computed. {@code next} replaces it when that sample is old enough. */
+        /**
+         * The earlier sample against which the rate is computed. {@code next} takes its place once {@code next} is old
+         * enough.
+         */
         private Sample before;
 
         private Sample next;

@@ -44,7 +44,8 @@ record MessageSearchHandler(
             find(request, topic, "", key);
             return;
         }
-        // Clients send this request to every broker group of the topic, so the ID must be one of that topic here.
+        // Treat the key as an offset ID only if it points into the requested topic in this broker group, because
+        // clients send the same request to every broker group of the topic.
         Optional<OffsetMessageIds.Location> location =
                 locate(request, key).filter(at -> request.full(at.topic()).equals(request.full(topic)));
         if (location.isEmpty()) {
@@ -53,7 +54,9 @@ record MessageSearchHandler(
         }
         at(request, topic, location.get().place(), found -> {
             if (found.isEmpty()) {
-                request.next(() -> find(request, topic, key, "")); // It may be an ID that a producer generated.
+                // Nothing is stored at that offset. The text may only look like an offset ID, so search for it as a
+                // producer-generated message ID.
+                request.next(() -> find(request, topic, key, ""));
             } else {
                 answer(request, topic, found, OffsetMessageIds.Id.parse(key));
             }
@@ -77,7 +80,8 @@ record MessageSearchHandler(
     void byOffsetId(RemotingRequest request) {
         String named = request.textOr("topic", "");
         ids.locate(request, request.number("offset"), named)
-                // The error for a missing permission would reveal the name of a topic that the client has not named.
+                // If the client has not named the topic and may not read it, respond with "not found". A permission
+                // error would reveal the topic's name.
                 .filter(at -> at.topic().equals(named) || keys.mayRead(request.user, request.full(at.topic())))
                 .ifPresentOrElse(
                         at -> at(request, at.topic(), at.place(), found -> answer(request, at.topic(), found)),
@@ -126,8 +130,11 @@ record MessageSearchHandler(
     }
 
     /**
-     * @param asked the offset ID that was searched for. Clients discard a result with another message ID, and use the
-     *     offset ID as the message ID only if the producer's is missing.
+     * Responds with the messages that were found.
+     *
+     * @param asked the offset ID that the client searched for, if any. Clients discard a result whose message ID
+     *     differs from it, and they use the offset ID as the message ID only if the message has no producer-generated
+     *     ID
      */
     private void answer(
             RemotingRequest request, String topic, List<Message> messages, Optional<OffsetMessageIds.Id> asked) {

@@ -123,12 +123,18 @@ record OffsetMessageIds(TopicNumbers topics, StoreHostResolver storeHost) {
         return new Id(host(producer, false), issuedPosition(ticket));
     }
 
-    /** During a rolling upgrade, a client may return the position to a replica that knows only the third layout. */
+    /**
+     * Returns the position to put into the offset ID of a queued message. During a rolling upgrade, the position omits
+     * the topic number, because a client may send the ID to an older replica that cannot decode one.
+     */
     long issuedPosition(int topicNumber, MessageQueuePosition place) {
         return topics.areEnabled() ? position(topicNumber, place) : place.encode();
     }
 
-    /** Returns the position for a ticket. Older replicas expect the ticket without the marker bits. */
+    /**
+     * Returns the position to put into the offset ID of a delayed or half message, given the message's internal ID
+     * (ticket). During a rolling upgrade it is the plain ticket, because older replicas do not expect the marker bits.
+     */
     long issuedPosition(long ticket) {
         return topics.areEnabled() ? EndTransactionHandler.pendingPosition(ticket) : ticket;
     }
@@ -172,15 +178,15 @@ record OffsetMessageIds(TopicNumbers topics, StoreHostResolver storeHost) {
         int queueId = (int) (position >>> OFFSET_BITS) & ((1 << QUEUE_BITS) - 1);
         long offset = position & ((1L << OFFSET_BITS) - 1);
         return topics.topicOf((int) topicNumber)
-                .filter(full -> request.full(full).equals(full)) // Not a topic outside the client's namespace.
+                .filter(full -> request.full(full).equals(full)) // Ignore a topic outside the client's namespace.
                 .map(full -> new Location(
                         Namespaces.strip(namespace, full),
                         new MessageQueuePosition(RemotingMessageCodec.isRetry(full), queueId, offset)));
     }
 
     /**
-     * Returns the location that an offset ID identifies. Only the host distinguishes an offset ID without a topic from
-     * an ID that a producer generated.
+     * Returns the location that an offset ID identifies. An offset ID without a topic number looks like a
+     * producer-generated message ID, so it is accepted only if its host is an address of this broker group or is unset.
      */
     Optional<Location> locate(RemotingRequest request, Id id, String named) {
         boolean isOurs = isComplete(id.position)

@@ -39,7 +39,10 @@ public final class OpenTransactionScanner {
     private static final long PAUSE_NANOS_MIN = TimeUnit.SECONDS.toNanos(1);
     private static final long PAUSE_NANOS_MAX = TimeUnit.MINUTES.toNanos(1);
 
-    /** The row budget of one scan. The next scan continues where this one stopped. */
+    /**
+     * The maximum number of state store rows that one scan reads. The next scan continues where the previous one
+     * stopped.
+     */
     public static final int ROWS_MAX = 10_000;
 
     private static final PendingMessageTable.DueTicket FIRST = new PendingMessageTable.DueTicket(0, 0);
@@ -58,7 +61,8 @@ public final class OpenTransactionScanner {
     private volatile long nextNanos;
     private volatile Map<String, Set<String>> open = Map.of();
 
-    // The pass in progress; only the thread that has set `looking` uses these two.
+    // The next two fields track the current pass over all half messages, which may take several scans. Only the thread
+    // that has set `scanning` uses them.
     private final Map<String, Set<String>> foundInPass = new HashMap<>();
     private PendingMessageTable.DueTicket next = FIRST;
 
@@ -128,7 +132,10 @@ public final class OpenTransactionScanner {
         }
     }
 
-    /** Continues the pass over all half messages within the row budget; returns whether the pass is complete. */
+    /**
+     * Reads the next half messages, up to the row limit of one scan. Returns whether all half messages have now been
+     * visited.
+     */
     private boolean continueScan(long toMillis) {
         int[] rows = {0};
         waiting.scanHalves(next, toMillis, due -> {

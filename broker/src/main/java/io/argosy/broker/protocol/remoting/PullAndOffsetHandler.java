@@ -215,9 +215,12 @@ final class PullAndOffsetHandler {
     }
 
     /**
-     * After {@link RemotingResponseCode#MOVED}, a broadcast consumer rereads its local file, and gets the same invalid offset or starts
-     * at the end. It follows {@link RemotingResponseCode#FILTERED} in either direction. An offset beyond the end comes from a deleted
-     * topic of the same name, so all retained messages are new to the consumer.
+     * Responds to a pull whose offset is outside the queue. Consumers normally get {@link RemotingResponseCode#MOVED}.
+     *
+     * <p>A broadcast consumer gets {@link RemotingResponseCode#FILTERED} instead, which makes it continue at the offset
+     * in the response, forward or backward. After MOVED it would reread its local offset file, and then use the same
+     * invalid offset or start at the end. If its offset is beyond the end, it is sent to the first message: that offset
+     * comes from a deleted topic of the same name, so all retained messages are new to it.
      */
     private void outOfRange(RemotingRequest request, long nearest) {
         if (RemotingClientSessions.of(request).isBroadcast(request.text("consumerGroup"))) {
@@ -326,7 +329,9 @@ final class PullAndOffsetHandler {
         Consumer<BrokerError> onError = error -> {
             switch (error.code()) {
                 case OFFSET_NOT_FOUND -> answer.accept(-1);
-                case TOPIC_NOT_FOUND -> answer.accept(0); // The consumer must read the topic from its first message.
+                // The topic does not exist yet. Report offset 0, so that the consumer later reads it from its first
+                // message.
+                case TOPIC_NOT_FOUND -> answer.accept(0);
                 default -> request.fail(error.text());
             }
         };
@@ -342,7 +347,8 @@ final class PullAndOffsetHandler {
 
     private static void update(RemotingRequest request, GroupQueue queue, long offset, Runnable done) {
         Consumer<BrokerError> onError = error -> {
-            // Consumers commit in the retry topic of their group before anything has failed.
+            // A missing topic is not an error, because consumers commit offsets for their group's retry topic before it
+            // exists.
             if (error.code() == ErrorCode.TOPIC_NOT_FOUND) {
                 done.run();
             } else {
@@ -359,7 +365,10 @@ final class PullAndOffsetHandler {
         sendOffset(request, Position.TIMESTAMP, request.number("timestamp"));
     }
 
-    /** Responds with the maximum offset of a queue, except for {@link AddedQueueTracker}. */
+    /**
+     * Responds with the maximum offset of a queue. A broadcast consumer gets the minimum offset for a queue that was
+     * added while it ran, so that it skips no messages (see {@link AddedQueueTracker}).
+     */
     void maxOffset(RemotingRequest request) {
         boolean added =
                 RemotingClientSessions.of(request).isAddedQueue(request.text("topic"), (int) request.number("queueId"));

@@ -65,7 +65,7 @@ final class RemotingClientSessions implements ClientState {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
-    /** How long the leader may hold a watch for the members of a group. */
+    /** The long-polling timeout of a request that waits at the leader for a change in a consumer group's members. */
     private static final Duration WATCH = Duration.ofSeconds(20);
 
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -94,7 +94,10 @@ final class RemotingClientSessions implements ClientState {
     private final AdminQueryHandler tools;
     private final InstantSource clock;
 
-    /** The client's own ID and the user whose key signed its last heartbeat. Messages may arrive before the first one. */
+    /**
+     * The client ID and the user from the client's last heartbeat. Empty before the first heartbeat, although the
+     * client may already send messages.
+     */
     private volatile Optional<RemotingClientIdentity> identity = Optional.empty();
 
     /** The sessions by client ID; guarded by this. */
@@ -232,7 +235,7 @@ final class RemotingClientSessions implements ClientState {
             session.addedQueues.heartbeat(
                     session.mode, new HashSet<>(Session.topics(says.getSubscription())), queueCounts(request));
             session.update(request, says, heard);
-            // This is set last, so that no pull sees the new version together with the old filter.
+            // Set the subscription versions last, so that no pull sees the new version together with the old filter.
             session.versions = new SubscriptionVersions(consumer.objects("subscriptionDataSet"));
         });
         if (settings.isEmpty()) {
@@ -352,7 +355,8 @@ final class RemotingClientSessions implements ClientState {
         }
         memory.release(clientId(clientName, group));
         left.ifPresent(Session::removeProducer);
-        left.ifPresent(session -> request.whenWritten(session::end)); // The session also ends if the call fails.
+        // End the session whether or not the termination call below succeeds.
+        left.ifPresent(session -> request.whenWritten(session::end));
         var method = MessagingServiceGrpc.getNotifyClientTerminationMethod();
         var notice =
                 NotifyClientTerminationRequest.newBuilder().setGroup(RemotingRequest.resource(consumer.orElse("")));
@@ -365,7 +369,7 @@ final class RemotingClientSessions implements ClientState {
     /** Ignores the failure of a request that has no response. */
     private static void ignoreFailure(String why) {}
 
-    /** Ignores the result of joining, after the heartbeat has been answered. */
+    /** Ignores the result of joining a consumer group, for use when the heartbeat has already been answered. */
     private static void ignoreJoin(Optional<RemotingResponseCode.RejectedException> problem) {}
 
     private synchronized Session session(String clientName, String group) {
@@ -493,8 +497,8 @@ final class RemotingClientSessions implements ClientState {
                 RemotingRequest heartbeat,
                 Settings settings,
                 Consumer<Optional<RemotingResponseCode.RejectedException>> heard) {
-            RemotingRequest request = heartbeat.detached(
-                    RemotingClientSessions::ignoreFailure); // The session keeps this request in memory.
+            // The session keeps this request in memory, so use a copy that holds only the client's identity.
+            RemotingRequest request = heartbeat.detached(RemotingClientSessions::ignoreFailure);
             Optional<InProcessServerCall> open;
             boolean known;
             synchronized (this) {
@@ -528,8 +532,8 @@ final class RemotingClientSessions implements ClientState {
         }
 
         /**
-         * Asks the leader whether the client is permitted to use a changed subscription. The pending watch still has
-         * the old one.
+         * Asks the leader whether the client is permitted to use a changed subscription. A separate request is needed,
+         * because the pending long poll for the group's members still carries the old subscription.
          */
         private void change(
                 RemotingRequest heartbeat,
@@ -572,8 +576,8 @@ final class RemotingClientSessions implements ClientState {
         }
 
         /**
-         * Joins the group before the heartbeat is answered. Only then do all members see the same list; a consumer that
-         * is missing from its list reads nothing.
+         * Joins the consumer group before the heartbeat is answered, so that all members see the same member list
+         * afterward. A consumer that is missing from the list that it fetches would read nothing.
          */
         private void join(
                 RemotingRequest request,
@@ -735,8 +739,9 @@ final class RemotingClientSessions implements ClientState {
         }
 
         /**
-         * Handles the end of the Telemetry stream; the next heartbeat opens a new one. If a client has unregistered and
-         * returns with the same ID, the server completes its first stream, and a second one is opened immediately.
+         * Handles the end of the session's Telemetry stream. Normally the next heartbeat opens a new stream. If the
+         * client has unregistered and returned with the same ID, the server ends its first stream without an error, and
+         * this method opens another one immediately.
          */
         @Override
         public void end(io.grpc.Status status) {

@@ -127,7 +127,8 @@ final class RemotingMessageCodec {
         }
         Optional<Long> delivery = deliveryMillis(properties, nowMillis);
         if (delivery.isPresent() && properties.containsKey(RemotingProperties.CANCELS)) {
-            // Otherwise consumers would get both the cancellation and the message that it should cancel.
+            // Reject RocketMQ's timer cancellation message. If it were stored like any other, consumers would get both
+            // it and the message that it should cancel.
             throw new RemotingResponseCode.RejectedException(
                     RemotingResponseCode.ILLEGAL,
                     "the property " + RemotingProperties.CANCELS
@@ -135,7 +136,7 @@ final class RemotingMessageCodec {
         }
         if ((sent.systemFlag & HALF) != 0
                 && delivery.filter(millis -> millis > nowMillis).isPresent()) {
-            // RocketMQ 5.3.3 accepts such a message, and never delivers it.
+            // Reject a delayed transactional message. RocketMQ 5.3.3 accepts one, but never delivers it.
             throw new RemotingResponseCode.RejectedException(
                     RemotingResponseCode.ILLEGAL,
                     "a transactional message cannot have a timer or a delay level; remove it, or send the delayed"
@@ -251,7 +252,8 @@ final class RemotingMessageCodec {
         properties.put(RemotingProperties.TRACE, "false");
         properties.putAll(message.getUserPropertiesMap());
         own.getPropertiesList().forEach(property -> properties.put(property.getName(), property.getValue()));
-        // Clients send a message that has this property as a half message, also when an application only forwards it.
+        // Remove the transaction flag. Otherwise, if an application sent the received message on to another topic, its
+        // client would send it as a half message.
         properties.remove(RemotingProperties.HALF);
         return properties;
     }

@@ -13,7 +13,10 @@ final class RemotingMessageIds {
     private static final int TIME_CHARS = 8;
     private static final int COUNTER_CHARS = 4;
 
-    /** A client does not retry a send for longer, and the first transaction status check comes after 6 s. */
+    /**
+     * The maximum age of a message ID that counts as recent. A client stops retrying a send within this time, and the
+     * first transaction status check comes later, after 6 s.
+     */
     private static final long RECENT_MILLIS = TimeUnit.SECONDS.toMillis(5);
 
     /** The offset of every time zone is a multiple of this duration. */

@@ -22,7 +22,9 @@ import java.util.concurrent.TimeUnit;
 /** Checks the sends and replies of remoting clients against the permissions and quotas that this replica knows. */
 public final class RemotingSendAdmission implements SendAdmission {
 
-    /** A remoting send times out after this time, so the leader would not let it wait longer for its quota. */
+    /**
+     * The client's timeout for a remoting send. The leader never delays a send for longer than this to enforce a quota.
+     */
     private static final long SEND_WAIT_NANOS_MAX = TimeUnit.SECONDS.toNanos(3);
 
     private final ClientAuthorizer rights;
@@ -52,7 +54,8 @@ public final class RemotingSendAdmission implements SendAdmission {
         if (illegalName.isPresent()) {
             return Optional.of(new BrokerError(ErrorCode.ILLEGAL_TOPIC, illegalName.get()));
         }
-        // The second check records the missing permission. The leader records it for a send that is let through.
+        // mayWrite only tests the permission, and require also records that it is missing. If a send is allowed without
+        // the permission, the leader records that.
         if (!rights.mayWrite(user, topic)) {
             try {
                 rights.require(new Producer(clientId, identity(user), address), Action.PUBLISH, Resource.TOPIC, topic);

@@ -114,16 +114,17 @@ final class RemotingSendHandler {
                 (systemFlag & RemotingMessageCodec.HALF) == 0
                         ? senders.of(messages.ids())
                         : senderOfHalf(group, sent, messages.ids()));
-        // The callback must not keep the messages in memory: only the call's request is charged.
+        // Copy the queue ID so that the callback does not keep the messages in memory. Only the request of the API call
+        // is charged to the memory budget.
         int sentQueueId = sent.queueId();
         new RemotingApiCall(request, RemotingClientSessions.producer(group), TIMEOUT)
                 .invoke(BrokerApi::send, send, result -> answer(request, topic, sentQueueId, result.messages()));
     }
 
     /**
-     * Returns the same sender ID for each attempt to send a half message, because status checks would commit both of
-     * two copies. A message that the application deliberately sends again is recognized by a property, and is not
-     * deduplicated.
+     * Returns the sender ID under which the leader deduplicates a half message. All retries of one send get the same
+     * sender ID, because status checks would otherwise commit both stored copies. If the application deliberately sends
+     * the message again, a property shows this, and the message is not deduplicated.
      */
     private long senderOfHalf(String group, RemotingMessageCodec.SentMessage half, List<String> ids) {
         return RemotingMessageIds.isRecent(half.properties().getOrDefault(RemotingProperties.ID, ""), half.bornMillis())
@@ -153,7 +154,8 @@ final class RemotingSendHandler {
         fields.put("queueId", Integer.toString(queueId));
         fields.put("queueOffset", Long.toString(first.offset()));
         first.transactionId().flatMap(TransactionCheckSender::halfMessage).ifPresent(half -> {
-            // The client returns both values when it ends the transaction.
+            // Put the half message's internal ID and topic ID into these fields, because the client sends both back
+            // when it commits or rolls back.
             fields.put("msgId", ids.ofPending(request, half.ticket()).text());
             fields.put("queueOffset", Long.toString(half.topicId()));
         });

@@ -41,8 +41,8 @@ record SendBackHandler(OffsetMessageIds ids, InstantSource clock, LongSupplier s
     void sendBack(RemotingRequest request) {
         String group = request.text("group");
         long position = request.number("offset");
-        // The client takes originTopic from the message after the listener has run, and the listener may have changed
-        // it.
+        // Prefer the position to the request's originTopic, which is unreliable: the client reads it from the message
+        // after the application's listener, which may change it, has run.
         String named = MessageQueuePosition.decode(position).retry()
                 ? ResourceNames.RETRY_PREFIX + group
                 : request.textOr("originTopic", "");
@@ -55,15 +55,19 @@ record SendBackHandler(OffsetMessageIds ids, InstantSource clock, LongSupplier s
         });
     }
 
-    /** After this error a Java client sends the copy itself, and other clients retry the message locally. */
+    /**
+     * Returns the error for a failed message that cannot be found. After this error, a Java client sends a copy to the
+     * retry topic itself, and other clients retry the message locally.
+     */
     private static RemotingResponseCode.RejectedException notStored() {
         return new RemotingResponseCode.RejectedException(
                 RemotingResponseCode.ERROR, "the message is no longer stored, or is not in that topic");
     }
 
     /**
-     * Returns whether the message is the one that the client returned. A position without a topic finds another message
-     * if the listener has changed the topic.
+     * Returns whether the stored message is the one that the consumer failed to process. If the position does not
+     * include the topic, the lookup uses the topic in the request. It then finds a different message if the
+     * application's listener has changed that topic.
      */
     private static boolean isRequested(
             RemotingRequest request, long position, MessageQueuePosition place, Message read) {
@@ -78,8 +82,9 @@ record SendBackHandler(OffsetMessageIds ids, InstantSource clock, LongSupplier s
     }
 
     /**
-     * Moves a copy that a consumer has sent to its retry topic to the dead-letter queue, if its last attempt has failed.
-     * Orderly Java consumers always send the copy themselves, and concurrent ones do so if a send-back fails.
+     * Handles a failed message that a consumer has itself sent to its retry topic: if the message has no attempts left,
+     * stores it in the dead-letter queue instead. Orderly Java consumers always retry in this way, and concurrent
+     * consumers do so if their send-back request fails.
      *
      * @return whether the request is handled; if not, the message is stored like any other
      */
@@ -98,8 +103,9 @@ record SendBackHandler(OffsetMessageIds ids, InstantSource clock, LongSupplier s
     }
 
     /**
-     * Orderly Java consumers before 5.1.1 do not count the attempt that has just failed. The delay level shows whether
-     * a consumer did: all versions compute the level from the count before that attempt.
+     * Returns how many delivery attempts of the message have failed. Orderly Java consumers before 5.1.1 do not count
+     * the attempt that has just failed, so 1 is added for them. The delay level identifies these consumers, because all
+     * versions compute it from the count before that attempt.
      */
     private static long failedAttempts(RemotingMessageCodec.SentMessage copy) {
         long count = copy.reconsumeTimes();
@@ -141,8 +147,10 @@ record SendBackHandler(OffsetMessageIds ids, InstantSource clock, LongSupplier s
     }
 
     /**
-     * Records where the message was read, unless it is a retry already. A message that an application has forwarded may
-     * still name the topic in which it once failed. A dead-letter message keeps that name: applications resend it there.
+     * Records the queue and offset at which the message was first read, unless it was read from a retry topic. Also
+     * removes the property that names the topic of an earlier failure, which a message can still have if an application
+     * has sent it on. A dead-letter message keeps that property, because applications use it to resend the message to
+     * that topic.
      */
     private static ClassicPart withOrigin(ClassicPart part, OffsetMessageIds.Location location) {
         if (location.place().retry()) {

@@ -13,10 +13,16 @@ import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 
-/** Decompresses the body of a send and splits a batch, within the limits of a request and of its sender. */
+/**
+ * Decompresses the body of a remoting send and splits a batch into messages. Enforces the size limits of a request and
+ * the sender's decompression rate limit.
+ */
 record SendUnpacker(DecompressionRateLimiter expansions) {
 
-    /** The work of converting one message of a batch, expressed in decompressed bytes. */
+    /**
+     * The cost of converting one message of a batch, as the number of bytes that is charged to the sender's
+     * decompression rate limit.
+     */
     private static final int MESSAGE_COST_BYTES = 1 << 10;
 
     /** Each message of a batch begins with its size and two unused numbers. */
@@ -36,7 +42,8 @@ record SendUnpacker(DecompressionRateLimiter expansions) {
         try {
             body = BodyDecompressor.decompress(request.frame.body(), systemFlag, bytesMax);
         } catch (IOException e) {
-            charge(request, bytesMax); // The corruption may be in the last byte.
+            // Charge the maximum, because decompression may have failed only at the last byte.
+            charge(request, bytesMax);
             throw RemotingResponseCode.illegal("the body cannot be decompressed: " + e.getMessage());
         }
         charge(request, Math.min(body.size(), bytesMax));

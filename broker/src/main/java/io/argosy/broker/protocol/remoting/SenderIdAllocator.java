@@ -5,10 +5,10 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Assigns the sender IDs of frames. The leader treats the same message ID with the same sender ID as a duplicate. A
- * message that an application sends twice keeps its ID but must be stored twice, so two frames with the same message ID
- * never get the same sender ID. Other frames share a sender ID, because only then can they share a log entry.
- * Thread-safe.
+ * Assigns a sender ID to each remoting send request. The leader treats two messages with the same message ID and the
+ * same sender ID as duplicates. A message that an application sends twice keeps its message ID but must be stored
+ * twice, so the second request gets a new sender ID. All other requests share a sender ID, because only then can they
+ * be batched into one log entry. Thread-safe.
  */
 final class SenderIdAllocator {
 
@@ -18,7 +18,8 @@ final class SenderIdAllocator {
     private long shared;
 
     /**
-     * The hashes of the message IDs that were sent with the shared sender ID. A collision only causes a new sender ID.
+     * The hashes of the message IDs that were sent with the current sender ID. A hash collision is harmless: it only
+     * starts a new sender ID.
      */
     private Set<Integer> ids = new HashSet<>();
 
@@ -33,7 +34,7 @@ final class SenderIdAllocator {
         return ++newest;
     }
 
-    /** Returns the sender ID for a frame with these message IDs. */
+    /** Returns the sender ID for a send request with these message IDs. */
     synchronized long of(List<String> messageIds) {
         if (ids.size() >= IDS_MAX || messageIds.stream().anyMatch(id -> ids.contains(id.hashCode()))) {
             shared = fresh();

@@ -8,10 +8,10 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Charges the groups and subscriptions in the heartbeats of one connection to its user's share of the session memory.
- * Runs on the connection's thread.
+ * Accounts for the memory of the groups and subscriptions that one connection has registered with heartbeats. The
+ * memory counts against the user's part of the broker-wide limit for client sessions. Runs on the connection's thread.
  *
- * <p>A group stays charged for its largest heartbeat until it leaves, because calls that are in flight still refer to
+ * <p>A group stays charged for its largest heartbeat until it is unregistered, because calls in flight still refer to
  * its earlier subscriptions. A heartbeat that adds nothing is therefore never rejected.
  */
 final class SessionMemoryBudget {
@@ -22,7 +22,7 @@ final class SessionMemoryBudget {
     /** The estimated memory of the objects of one subscription. */
     private static final int SUBSCRIPTION_BYTES = 256;
 
-    /** The ratio of the memory of a string to its serialized size, at most. */
+    /** An upper bound on the ratio of a string's size in memory to its serialized size. */
     private static final int TEXT_FACTOR = 2;
 
     /** The number of copies of a client ID in memory; the headers of each call contain one. */

@@ -12,9 +12,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The store host that messages name: an IP address and a port. Clients connect to it to send a message
- * back or to look one up, and tools compare it with the master address of the route. It is therefore the advertised
- * address of the replica that routes name as master. Any thread.
+ * Provides the broker address (RocketMQ's store host) that is written into messages for remoting clients. Clients
+ * connect to it to return a failed message or to look a message up, and tools compare it with the master address in the
+ * route. It is therefore the advertised address of the replica that routes name as master. Thread-safe.
  */
 final class StoreHostResolver {
 

@@ -20,7 +20,10 @@ final class TransactionCheckSender {
 
     private TransactionCheckSender() {}
 
-    /** Returns the topic ID and ticket in the transaction ID of a half message; empty for any other text. */
+    /**
+     * Decodes a transaction ID into the topic ID and the internal ID (ticket) of its half message. Returns empty for
+     * any other text.
+     */
     static Optional<RecallHandle> halfMessage(String transactionId) {
         return RecallHandle.decode(transactionId).filter(handle -> handle.dueMillis() == 0);
     }
@@ -43,7 +46,8 @@ final class TransactionCheckSender {
             fields.put("msgId", id);
             fields.put("transactionId", id);
             fields.put("offsetMsgId", offsetId.text());
-            // The body may be compressed, because a gRPC client can send a message under the name of this group.
+            // Decompress the body, because a gRPC client may have sent the message compressed under this producer
+            // group's name.
             ByteString body = RemotingMessageCodec.read(
                     ResponseDecompressor.inflateOne(message),
                     topic,

@@ -61,7 +61,8 @@ final class ClientCallRouter implements Consumer<IncomingCall> {
             return;
         }
         ClientConnection connection = call.connection();
-        // The clients of a name server share its connection, whether or not they are authenticated.
+        // A denied remote client is checked on every call, even on a known connection. A name server forwards the calls
+        // of authenticated and unauthenticated clients over the same connection.
         if (identity.isRemoteDenied() || !parts.clients().touchAgain(client, connection)) {
             Optional<BrokerError> problem = parts.rights()
                     .identityError(identity)
@@ -86,7 +87,10 @@ final class ClientCallRouter implements Consumer<IncomingCall> {
         lane(connection).accept(call, identity, method);
     }
 
-    /** Tracks the signs of a consumer's shutdown, because a closing consumer may wait for its pending receives. */
+    /**
+     * Records the calls from which a consumer's shutdown is detected. The detection is needed because a closing
+     * consumer may wait for its pending receive calls.
+     */
     private void noteConsumer(IncomingCall call, AuthenticationResult identity, String client) {
         if (call.method() != ClientRpcMethod.QUERY_ASSIGNMENT
                 && call.method() != ClientRpcMethod.NOTIFY_CLIENT_TERMINATION) {

@@ -72,7 +72,8 @@ final class ClientIdLimiter {
         if (!ofServer && all.size() >= PER_CONNECTION_MAX) {
             for (String each : Set.copyOf(all)) {
                 if (!clients.isActive(each) && all.remove(each)) {
-                    clients.ended(each, connection); // A client that returns is then counted again.
+                    // Forget the inactive client, so that it is counted again if it returns.
+                    clients.ended(each, connection);
                 }
             }
             if (all.size() >= PER_CONNECTION_MAX) {

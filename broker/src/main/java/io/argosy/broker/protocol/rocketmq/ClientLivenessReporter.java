@@ -17,8 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reports the live clients of this replica to the leader once a second: the changes to a known leader, and the full
- * list to a new one. On the leader, this class instead keeps the connections to the other replicas authenticated, so
+ * Reports this replica's live clients to the leader once a second. A new leader gets the full list, and after that only
+ * the changes. On the leader itself, this class instead keeps the connections to the other replicas authenticated, so
  * that calls can be forwarded immediately after a leadership transfer.
  */
 final class ClientLivenessReporter {
@@ -33,7 +33,7 @@ final class ClientLivenessReporter {
     private final MonotonicScheduler timers;
     private final Supplier<List<ReplicaId>> replicas;
 
-    /** The view whose leader received the last report; empty if that report failed. */
+    /** The term and leader to which the last report was sent; empty if that report failed. */
     private volatile Optional<View> reportedTo = Optional.empty();
 
     private volatile boolean inFlight;
@@ -83,7 +83,8 @@ final class ClientLivenessReporter {
 
     private void report(View view, ReplicaId leader) {
         boolean everything = !reportedTo.equals(Optional.of(view));
-        // Status checks are polled separately, because they would delay the response to this report.
+        // This report does not ask for transaction status checks. They are polled separately, because they would delay
+        // the response.
         ClientReport report =
                 clients.report(everything).toBuilder().setTellsAsked(true).build();
         if (report.getSeenCount() == 0 && report.getGoneCount() == 0) {

@@ -34,7 +34,10 @@ public final class ClientPortController implements AutoCloseable {
      */
     static final Duration ISOLATED_LEADER_MAX = Duration.ofMillis(800);
 
-    /** The grace period for in-flight calls when the port closes. It is longer than any call is held. */
+    /**
+     * The grace period for in-flight calls when the port closes. It is longer than the maximum time that a call waits
+     * for a leader.
+     */
     private static final long DRAIN_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     private static final long REOPEN_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -158,8 +161,8 @@ public final class ClientPortController implements AutoCloseable {
         if (leaderlessSinceNanos.isEmpty()) {
             leaderlessSinceNanos = OptionalLong.of(nowNanos);
         }
-        // An election would have started a new term, so a leader that stepped down within its own term has lost its
-        // majority.
+        // If this replica led the current term and no longer does, it has lost its majority, because an election would
+        // have started a new term.
         boolean lostTheOthers = ledTerm.equals(OptionalLong.of(view.term())) && othersMayLead.getAsBoolean();
         Duration patience = lostTheOthers ? ISOLATED_LEADER_MAX : LEADERLESS_MAX;
         long leftNanos = leaderlessSinceNanos.getAsLong() + patience.toNanos() - nowNanos;

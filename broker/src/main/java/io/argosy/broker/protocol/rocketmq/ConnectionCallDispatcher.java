@@ -19,14 +19,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Dispatches the calls of one client connection to the leader, in arrival order (D16) but with receives last. A call
- * runs locally if this replica is the leader, is forwarded over a relay stream if another replica is, and is held while
- * there is no leader.
+ * Dispatches the calls of one client connection to the leader, in arrival order (D16), except that receive calls go
+ * last. A call runs locally if this replica is the leader, and is forwarded over a relay stream if another replica is.
+ * While there is no leader, the call waits (is held) in a queue.
  *
- * <p>Only {@link #drain} dispatches calls, in {@link SerialRunner} that {@link #nextStep} chooses. A call that must be retried
- * (not leader, broken connection, leader change) returns to its original position in the queue. The class uses a lock
- * instead of an owner thread, because calls arrive, complete and are cancelled on different network threads, and each
- * change is only a few field writes.
+ * <p>Only {@link #drain} dispatches calls: a {@link SerialRunner} runs the steps that {@link #nextStep} chooses, one at
+ * a time. A call that must be retried (not leader, broken connection, leader change) returns to its original position
+ * in the queue. The class uses a lock instead of an owner thread, because calls arrive, complete and are cancelled on
+ * different network threads, and each change is only a few field writes.
  */
 final class ConnectionCallDispatcher {
 
@@ -37,7 +37,10 @@ final class ConnectionCallDispatcher {
 
     /** The calls that are not dispatched, by arrival sequence number. */
     private final TreeMap<Long, RoutedCall> waiting = new TreeMap<>();
-    /** The waiting calls that are not yet charged as held. May contain calls that no longer wait, which are skipped. */
+    /**
+     * The queued calls that are not yet charged to the memory limit for calls that wait for a leader. The list may
+     * contain calls that have left the queue, which are skipped.
+     */
     private final List<RoutedCall> notHeldYet = new ArrayList<>();
     /** The calls that this replica is executing as the leader. */
     private final Set<RoutedCall> local = new LinkedHashSet<>();
@@ -56,7 +59,8 @@ final class ConnectionCallDispatcher {
     private boolean leaving;
 
     /**
-     * The view in which a leader last bounced a call. Dispatching pauses until the backoff ends or the view changes.
+     * The leadership state in which a call last came back from the leader for a retry. Dispatching pauses until the
+     * backoff ends or the leadership changes.
      */
     private View pausedFor = View.NONE;
 
@@ -94,7 +98,7 @@ final class ConnectionCallDispatcher {
         steps.run();
     }
 
-    /** Stops holding calls while there is no leader, because the client port has closed. */
+    /** Rejects calls from now on instead of letting them wait for a leader, because the client port has closed. */
     void leave() {
         synchronized (this) {
             leaving = true;
@@ -178,8 +182,8 @@ final class ConnectionCallDispatcher {
     }
 
     /**
-     * Removes the oldest waiting call, taking receives and pulls last. A new leader that has not yet seen the client's
-     * acknowledgements would redeliver those messages.
+     * Removes the next call to dispatch: the oldest one, except that receives and pulls go last. Acknowledgements must
+     * reach a new leader first, or it would redeliver the acknowledged messages.
      */
     private RoutedCall takeFirst() {
         RoutedCall routed = waiting.firstEntry().getValue();
@@ -204,7 +208,8 @@ final class ConnectionCallDispatcher {
     }
 
     /**
-     * Charges the waiting calls to the budget of held calls and starts their timeouts. Rejects calls that do not fit.
+     * Starts the timeout of each call that must wait for a leader, and charges the call to the memory limit for waiting
+     * calls. Rejects the calls that exceed that limit.
      */
     private Optional<Runnable> hold() {
         List<RoutedCall> refused = new ArrayList<>();
@@ -264,8 +269,9 @@ final class ConnectionCallDispatcher {
     }
 
     /**
-     * Takes calls back from a former leader once the new leader is known, or when the client is leaving anyway. Until
-     * then there is no other destination, and the former leader may still respond.
+     * Withdraws the calls that were dispatched to a former leader, so that they can be retried. This happens only once
+     * the new leader is known or the client has been told to reconnect elsewhere. Until then the calls have no other
+     * destination, and the former leader may still respond.
      */
     private Optional<Runnable> leaveOldLeader(View view) {
         if (!view.self() && view.leader().isEmpty() && !leaving) {
@@ -303,7 +309,7 @@ final class ConnectionCallDispatcher {
         routed.delayed = true;
         if (outcomeUnknown) {
             routed.outcomeUnknown = true;
-            // The call had reached a leader, so its hold timeout starts again.
+            // The call had reached a leader, so its timeout for waiting for a leader starts again.
             routed.holdBegun = false;
         }
         waiting.put(routed.sequence, routed);
@@ -373,7 +379,10 @@ final class ConnectionCallDispatcher {
         drain();
     }
 
-    /** Backs off exponentially to avoid a busy loop with a leader that bounces calls. A view change ends the pause. */
+    /**
+     * Pauses dispatching with exponential backoff, to avoid a busy loop while the presumed leader keeps returning
+     * calls. A leadership change ends the pause.
+     */
     private void pause() {
         View view = router.leadership().view();
         long minNanos = router.limits().pauseMin().toNanos();
@@ -405,9 +414,9 @@ final class ConnectionCallDispatcher {
     }
 
     /**
-     * Takes the hurried receives back from the leader, to resend them without a wait. A response that crosses the
-     * cancellation is not lost, because the leader recognizes the retry by its attempt ID. This is a separate step, so
-     * that the leader sees the cancellation before the retry.
+     * Ends long polls early: cancels the receive calls at the leader and queues them again with no wait time. If the
+     * leader responds just as a call is cancelled, no messages are lost, because it recognizes the retry by its attempt
+     * ID. Cancelling is a separate step, so that the leader sees the cancellation before the retry.
      */
     private Optional<Runnable> retryHurried() {
         List<Attempt> left = new ArrayList<>(hurried.size());

@@ -61,9 +61,10 @@ record CrossGroupCallRouter(
     }
 
     /**
-     * Returns whether the client's sends may be forwarded. The Argosy client and remoting clients follow route updates,
-     * and end a transaction in the broker group to which they sent its message. The Go and Rust clients keep sending to
-     * read-only queues forever.
+     * Returns whether the client's sends may be forwarded to another broker group while this one is being drained. The
+     * Go and Rust clients need this, because they keep sending to read-only queues forever. The Argosy client and
+     * remoting clients are excluded: they follow route updates, and they end a transaction in the broker group to which
+     * they sent its message.
      */
     private static boolean mayGoElsewhere(ClientHeaders headers) {
         return !headers.forwarded() && !headers.argosy() && !headers.remoting();

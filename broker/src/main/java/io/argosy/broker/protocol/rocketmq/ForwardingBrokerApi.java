@@ -74,7 +74,11 @@ import java.util.function.Function;
  */
 public record ForwardingBrokerApi(RemotingRequest origin) implements BrokerApi {
 
-    /** The unknown field that holds the sender ID of a send and the location of its message, or marks a consumer. */
+    /**
+     * The number of the extra protobuf field that replicas add for remoting clients. In a send request it holds the
+     * sender ID, in a send response the message's location, and in a consumer request a flag that marks a remoting
+     * consumer.
+     */
     private static final int REMOTING_FIELD = PullHandlers.REMOTING_FIELD;
 
     private static final UnknownFieldSet REMOTING_CONSUMER =
@@ -82,7 +86,8 @@ public record ForwardingBrokerApi(RemotingRequest origin) implements BrokerApi {
 
     @Override
     public void send(CallContext context, SendRequest request, Completion<SendResult> completion) {
-        // On the wire, an unknown field with the number of a known field is that field, so no message is parsed.
+        // Add the serialized messages as unknown fields with the number of the messages field. This produces the same
+        // bytes as the real field, without parsing any message.
         Field.Builder messages = Field.newBuilder();
         request.messages().forEach(message -> messages.addLengthDelimited(UnsafeByteOperations.unsafeWrap(message)));
         UnknownFieldSet fields = remotingField(Field.newBuilder().addFixed64(request.senderId()))

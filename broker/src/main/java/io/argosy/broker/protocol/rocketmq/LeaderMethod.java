@@ -12,7 +12,10 @@ public record LeaderMethod(LeaderRpcHandler handler, MessageFlow messages, NoLea
     public enum MessageFlow {
         NONE,
         IN,
-        /** The responses may be large, so the client's acknowledgements take precedence. */
+        /**
+         * From the broker to the client. These responses may be large, so the client's acknowledgements are dispatched
+         * first.
+         */
         OUT
     }
 

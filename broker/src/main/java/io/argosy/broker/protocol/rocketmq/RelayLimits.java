@@ -3,13 +3,13 @@ package io.argosy.broker.protocol.rocketmq;
 import java.time.Duration;
 
 /**
- * The limits for calls that wait for a leader (client-plane 2, D16).
+ * The limits for client calls that wait at a replica until a leader is available (D16).
  *
  * @param holdMax how long a call waits for a leader; 2.5 s by default. RocketMQ gRPC clients time out after 3 s
- * @param deadlineMargin how long before its deadline a held call gets its response at the latest; 500 ms by default
+ * @param deadlineMargin a waiting call is answered at least this long before its deadline; 500 ms by default
  * @param heldBytesMax the total size of all requests that wait for a leader; 32 MiB by default
- * @param pauseMin the initial backoff before a bounced call is retried at the same leader; 10 ms by default, doubled on
- *     each retry
+ * @param pauseMin the initial backoff before a call that the leader returned is retried at the same leader; 10 ms by
+ *     default, doubled on each retry
  * @param pauseMax the maximum backoff; 40 ms by default
  */
 public record RelayLimits(

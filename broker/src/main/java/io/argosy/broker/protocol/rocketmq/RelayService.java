@@ -45,11 +45,11 @@ import org.slf4j.LoggerFactory;
  * The leader's end of the relay streams, on which followers forward client calls. It runs on the peer port, which
  * requires the cluster secret. A forwarded call is never forwarded again.
  *
- * <p>Followers learn of a new leader before it serves, because it must first apply an entry of its own term. Calls that
- * arrive in that interval wait here in order, instead of being bounced.
+ * <p>A new leader cannot serve calls until it has applied an entry of its own term, but followers learn of it earlier.
+ * Calls that arrive in that interval are queued in order, instead of being returned to the follower.
  *
- * <p>Forwarded requests and responses are charged to the client memory budgets. A large response stays charged until
- * the follower reports that the client has read it, so the leader's budget also bounds the follower's memory.
+ * <p>Forwarded requests and responses count against the leader's memory limits for clients. A large response counts
+ * until the follower reports that the client has read it, so the leader's limit also bounds the follower's memory.
  */
 final class RelayService extends RelayGrpc.RelayImplBase {
 
@@ -138,21 +138,25 @@ final class RelayService extends RelayGrpc.RelayImplBase {
         private final Map<Long, RelaySink> open = new HashMap<>();
         /** The calls in arrival order that wait for {@link #drain}, or for this replica to start serving. */
         private final ArrayDeque<QueuedCall> arrived = new ArrayDeque<>();
-        /** The calls whose long responses clients have not read. */
+        /** The forwarded calls with a large response that the client has not read yet. */
         private final Map<Long, RelaySink> unread = new HashMap<>();
 
         private final Set<String> callers = new HashSet<>(2);
         private boolean timed;
         private boolean ended;
 
-        /** The last call that named its caller, without its request. Only {@link #receive} uses it. */
+        /**
+         * The last forwarded call that included its caller's identity, without the request bytes. Later calls that omit
+         * the identity have the same caller. Only {@link #receive} uses this field.
+         */
         private RelayRequest named = RelayRequest.getDefaultInstance();
 
         private record QueuedCall(RelayRequest request, RelayRequest caller, RelaySink sink, long atNanos) {}
 
         InboundStream(ServerCallStreamObserver<RelayResponse> responses) {
             this.responses = responses;
-            // gRPC would pass each write to this event loop anyway, so the flush adds no change of thread.
+            // Flush on this event loop. That costs no extra thread switch, because gRPC would pass each write to this
+            // loop anyway.
             Executor loop = EventLoops.current().orElse(Runnable::run);
             this.batcher = new RelayBatcher<>(
                     this,

@@ -97,8 +97,8 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
     }
 
     /**
-     * Returns whether a request can be sent without buffering. Otherwise the call stays in the lane, where it is known
-     * to be unsent.
+     * Returns whether a request can be sent without buffering. If not, the call stays in the dispatcher's queue, where
+     * it is certain that the leader has not received it.
      */
     boolean ready() {
         ClientCall<RelayRequest, RelayResponse> started = call;
@@ -168,7 +168,7 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
         }
     }
 
-    /** Closes the stream and returns its unanswered calls to the lane. */
+    /** Closes the stream, and returns its unanswered calls to the {@link ConnectionCallDispatcher} for a retry. */
     void close(String reason) {
         ClientCall<RelayRequest, RelayResponse> started = call;
         end(Status.CANCELLED.withDescription(reason), true);
@@ -260,8 +260,8 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
     }
 
     /**
-     * Requests more responses only when the client is ready. A slow client thus stalls only its own stream, and nothing
-     * accumulates here.
+     * Requests more responses from the leader only when the client can take them. A slow client thus stalls only its
+     * own stream, and no responses accumulate on this follower.
      */
     private void replenishWhenReady(Attempt attempt) {
         RoutedCall routed = attempt.routed;
@@ -296,7 +296,7 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
                 return;
             }
             ended = true;
-            // The lane restores the arrival order of these calls.
+            // The order does not matter, because the dispatcher puts these calls back in arrival order.
             left = new ArrayList<>(unanswered.values());
             unanswered.clear();
             under = proof;

@@ -11,8 +11,9 @@ import io.argosy.wire.protocol.ClientRpcMethod;
 import java.util.function.Consumer;
 
 /**
- * Commits and rollbacks that a name server relays for a remoting producer, with the producer's signature. That signature
- * never expires, so it authenticates only the outcome and the transaction that the producer signed.
+ * Verifies the commits and rollbacks that a name server relays for a remoting producer, together with the producer's
+ * signature. That signature never expires and could be replayed, so it is accepted only for the transaction and the
+ * outcome that the producer signed.
  *
  * @param next takes all calls that are not rejected
  */

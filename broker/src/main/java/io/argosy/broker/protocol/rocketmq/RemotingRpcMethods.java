@@ -91,7 +91,7 @@ public final class RemotingRpcMethods {
                 topics.ensure(context, request.getTopic().getName(), request.getQueueCount(), sink.unary(done -> ok));
     }
 
-    /** Returns the handler of BuryCopy. */
+    /** Returns the handler of the BuryCopy RPC, which stores a copy of a message in a dead-letter queue. */
     public static LeaderRpcHandler.OfRequest<BuryCopyRequest> buryCopy(DeadLetterCopies deadLetters) {
         BuryCopyResponse ok =
                 BuryCopyResponse.newBuilder().setStatus(Statuses.OK).build();

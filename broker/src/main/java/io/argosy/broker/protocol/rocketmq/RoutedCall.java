@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 final class RoutedCall {
 
     /**
-     * The routing state. A call goes from WAITING to DISPATCHED when a leader is reachable, and back when the attempt
-     * is bounced or the leader changes. It goes to DONE from either state when it is answered or cancelled.
+     * The routing state. A call goes from WAITING to DISPATCHED when a leader is reachable, and back when it must be
+     * retried or the leader changes. It goes to DONE from either state when it is answered or cancelled.
      */
     enum State {
         /** The call waits for a leader, or for the relay stream to become writable. */
@@ -37,7 +37,10 @@ final class RoutedCall {
 
     private static final long POLLING_SECONDS_MAX = 3600;
 
-    /** A wait time longer than any long poll. Reporting it makes the leader respond immediately. */
+    /**
+     * A duration longer than any long poll. Telling the leader that a call has already waited this long makes the
+     * leader respond immediately.
+     */
     private static final long WAITED_ENOUGH_NANOS = TimeUnit.SECONDS.toNanos(POLLING_SECONDS_MAX);
 
     private static final long POLLING_DEFAULT_NANOS = TimeUnit.SECONDS.toNanos(20);
@@ -61,7 +64,7 @@ final class RoutedCall {
     /** Whether the client has received part of the response, so that the call cannot be retried at another leader. */
     boolean responding;
 
-    /** Whether the call is charged to the budget of held calls. */
+    /** Whether the call is charged to the memory limit for calls that wait for a leader. */
     boolean holding;
 
     /** Whether the call was retried or had to wait for a leader. */
@@ -98,12 +101,15 @@ final class RoutedCall {
     static final class Attempt {
         final RoutedCall routed;
 
-        /** The sink if this replica executes the attempt; null if the attempt runs on the lane's relay stream. */
+        /**
+         * The response sink if this replica executes the attempt; null if the attempt was forwarded to another replica.
+         */
         @Nullable
         LocalResponseSink local;
 
         /**
-         * Whether the call was cancelled or has a newer attempt. Volatile, because it is read without the lane's lock.
+         * Whether the call was cancelled or has a newer attempt. Volatile, because it is read without the dispatcher's
+         * lock.
          */
         volatile boolean abandoned;
 
@@ -134,7 +140,9 @@ final class RoutedCall {
         return method.messages() == MessageFlow.OUT;
     }
 
-    /** Returns the time at which a hold that begins now expires. */
+    /**
+     * Returns the time at which the call is rejected if it starts to wait for a leader now and none becomes available.
+     */
     long holdEndNanos(long nowNanos, RelayLimits limits) {
         long patience = nowNanos + limits.holdMax().toNanos();
         long latest = call.deadlineNanos() - limits.deadlineMargin().toNanos();
@@ -156,7 +164,7 @@ final class RoutedCall {
         }
     }
 
-    /** Rejects a call that found no leader before its hold expired (client-plane 2). */
+    /** Rejects a call because no leader became available within the maximum waiting time. */
     void rejectNoLeader() {
         switch (method.withoutLeader()) {
             case NO_MESSAGE -> call.reject(Code.MESSAGE_NOT_FOUND, "no message while there was no leader");
@@ -191,7 +199,10 @@ final class RoutedCall {
         return context.language().equals("PYTHON");
     }
 
-    /** Rejects a call that another replica may be able to route. Clients retry a send immediately after this code. */
+    /**
+     * Rejects the call so that the client tries another replica, which may be able to reach the leader. Clients retry a
+     * send immediately after the code used.
+     */
     void rejectLeaving() {
         if (sends() && !outcomeUnknown) {
             call.reject(Code.HA_NOT_AVAILABLE, "this replica has no leader, nothing was stored, send again elsewhere");
@@ -200,7 +211,10 @@ final class RoutedCall {
         }
     }
 
-    /** Rejects a call that exceeds the budget of held calls and has not reached a leader. */
+    /**
+     * Rejects a call that has not reached a leader, because the calls that wait for a leader have used up their memory
+     * limit.
+     */
     void rejectOverBudget() {
         call.reject(Code.TOO_MANY_REQUESTS, "too many requests are waiting for the leader, nothing was done");
     }

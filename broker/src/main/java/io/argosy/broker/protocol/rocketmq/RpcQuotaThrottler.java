@@ -27,8 +27,9 @@ public final class RpcQuotaThrottler {
     private static final Logger log = LoggerFactory.getLogger(RpcQuotaThrottler.class);
 
     /**
-     * The number of the repeated field that holds a request's messages. In BuryCopy, which has one message, it is the
-     * consumer group.
+     * The number of the repeated protobuf field that holds a request's messages, used to count them. In a BuryCopy
+     * (dead-letter) request, this field is the consumer group; it occurs once, which matches that request's single
+     * message.
      */
     private static final int MESSAGES = 1;
 

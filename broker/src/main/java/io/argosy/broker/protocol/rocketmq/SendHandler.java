@@ -19,12 +19,12 @@ import java.util.Set;
 /** Handles SendMessage. It locates the messages in the request without parsing or copying them. */
 public record SendHandler(Publisher publisher) implements LeaderRpcHandler {
 
-    /** Values of x-mq-language whose producers choose a queue for every message. */
+    /** The client languages (the x-mq-language header) whose producers choose a queue for every message. */
     private static final Set<String> LANGUAGES_THAT_CHOOSE = Set.of("JAVA", "CPP", "DOTNET", "RUST");
 
     private static final int MESSAGES_FIELD = 1;
 
-    /** The field in which a replica passes on {@link SendRequest#senderId}, as a fixed64. */
+    /** The protobuf tag of the fixed64 field in which a forwarding replica sends {@link SendRequest#senderId}. */
     private static final int SENDER_TAG = 1000 << 3 | WireFormat.WIRETYPE_FIXED64;
 
     @Override
@@ -46,7 +46,7 @@ public record SendHandler(Publisher publisher) implements LeaderRpcHandler {
         List<ByteBuffer> messages = new ArrayList<>(1);
         long senderId = 0;
         CodedInputStream in = request.newCodedInput();
-        // One message above the limit is enough for the publisher to reject the request.
+        // Stop decoding at the first message beyond the limit, which is enough for the publisher to reject the request.
         for (int tag = in.readTag();
                 tag != 0 && messages.size() <= ClientListenerFactory.MESSAGES_MAX;
                 tag = in.readTag()) {
@@ -67,7 +67,10 @@ public record SendHandler(Publisher publisher) implements LeaderRpcHandler {
         return new SendRequest(messages, senderId, queueSelection(context, senderId));
     }
 
-    /** On the wire, queue 0 looks like no choice, so the kind of client decides what it means. */
+    /**
+     * Returns whether the producer or the broker chooses the queue. Protobuf encodes "queue 0" and "no queue chosen"
+     * identically, so the kind of client determines which one is meant.
+     */
     private static QueueSelection queueSelection(CallContext context, long senderId) {
         if (context.userAgent().startsWith("grpc-node-js")) {
             return QueueSelection.BROKER; // A bug makes the Node.js client name queue 0 for every message.

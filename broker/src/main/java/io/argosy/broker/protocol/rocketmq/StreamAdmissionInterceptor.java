@@ -20,7 +20,10 @@ import io.grpc.Status;
  */
 record StreamAdmissionInterceptor(ClientAuthorizer rights) implements ServerInterceptor {
 
-    /** The charge for an open Produce or Fetch stream, including a part of the responses that gRPC buffers for it. */
+    /**
+     * The estimated memory of an open Produce or Fetch stream, including some of the responses that gRPC buffers for
+     * it.
+     */
     private static final int STREAM_BYTES = 16 << 10;
 
     @Override

@@ -31,7 +31,7 @@ final class TransactionCheckPoller {
     private final Function<ReplicaId, RelayConnection> links;
     private final MonotonicScheduler timers;
 
-    /** The leadership view to which the last status checks belong. */
+    /** The term and leader from which the last transaction status checks came. */
     private View askedFor = View.NONE;
 
     private List<Long> asked = List.of();

@@ -15,7 +15,10 @@ final class BacklogReadThrottle {
     /** The interval at which the pause factor is recomputed. */
     static final long WINDOW_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
-    /** The minimum number of backlog messages that each reader gets per newly published message. */
+    /**
+     * Reads are throttled only while each reader gets at least this many backlog messages per newly published message,
+     * so that every reader catches up.
+     */
     static final int GAIN_MIN = 4;
 
     /** The CPU load up to which threads do not pause. */
@@ -77,7 +80,8 @@ final class BacklogReadThrottle {
         double wanted = came == 0 || left < GAIN_MIN * came * readers.getAsLong()
                 ? 0
                 : REST_MAX * Math.max(0, load - EASY_LOAD) / (1 - EASY_LOAD);
-        // Smooth the factor. Otherwise windows without pauses would alternate with windows that only pause.
+        // Average with the previous factor. Otherwise the throttle would oscillate between intervals without pauses and
+        // intervals without work.
         restFactor = (restFactor + wanted) / 2;
     }
 }

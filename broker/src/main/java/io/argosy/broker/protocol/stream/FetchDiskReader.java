@@ -9,15 +9,17 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * Loads the log entries of one Fetch response from disk. Each read overwrites the thread's direct read buffer. A
- * response refers to an ordinary entry in that buffer, so no read can follow it. Multi-queue entries are copied into
- * the {@link MultiQueueEntryCache}, so a response can take their batches from several reads. Not thread-safe.
+ * Loads the log entries of one Fetch response from disk. Not thread-safe.
+ *
+ * <p>Each disk read overwrites the thread's read buffer. A response points into that buffer for a single-queue entry,
+ * so it cannot use another read after such an entry. Entries with batches of several queues are copied into the
+ * {@link MultiQueueEntryCache} instead, so a response can combine them from several reads.
  */
 final class FetchDiskReader {
 
     /**
-     * The maximum number of batches of multi-queue entries in a response. It bounds the disk reads of a response, and
-     * leaves the entries in the cache for the response of the next queue.
+     * The maximum number of batches that one response takes from log entries that hold several queues. The limit bounds
+     * the disk reads of a response. It also ensures that those entries are still cached when the next queue is fetched.
      */
     static final int SHARED_RUNS_MAX = MultiQueueEntryCache.ENTRIES_MAX / 2;
 
@@ -38,9 +40,10 @@ final class FetchDiskReader {
     }
 
     /**
-     * Returns the entry of a run, or empty if the response must end before that run. The first run always has an entry.
+     * Returns the log entry that holds a run (consecutive messages of the queue), or empty if the response must end
+     * before that run. The first run always has an entry.
      *
-     * @param position of the run in the list; must increase with each call
+     * @param position the index of the run in the list; must increase with each call
      * @throws CorruptEntryException if the entry of the first run is corrupt
      */
     Optional<LogEntry> entryOf(int position) {
@@ -82,7 +85,10 @@ final class FetchDiskReader {
         return Optional.of(lastRead.get(0));
     }
 
-    /** Returns the distinct log indexes from the run on, as far as the response may need them. */
+    /**
+     * Returns the distinct log indexes of the entries that the response may still need, starting at the given position
+     * in its list of message runs.
+     */
     private long[] indexesFrom(int position) {
         long[] indexes = new long[runs.size() - position];
         indexes[0] = runs.get(position).logIndex();

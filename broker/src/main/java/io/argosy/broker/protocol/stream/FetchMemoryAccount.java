@@ -5,15 +5,18 @@ import io.argosy.server.listener.ByteBudget;
 import io.argosy.server.listener.ClientConnection;
 
 /**
- * Charges the pending requests and the unread responses of one Fetch stream to its caller's shares. The stream's lock
- * guards the counters.
+ * Accounts for the memory of one Fetch stream: its pending requests and the responses that the client has not read.
+ * Both count against the caller's part of the broker-wide memory limits. The stream's lock guards the counters.
  */
 final class FetchMemoryAccount {
 
     /** The estimated heap size of a pending request, excluding its names. */
     private static final int REQUEST_BYTES = 256;
 
-    /** The reservation size, so that most requests do not touch the budget that all streams share. */
+    /**
+     * Memory is reserved in steps of this size, so that most requests need not update the counter that all streams
+     * share.
+     */
     private static final int STEP_BYTES = 4 << 10;
 
     private final ByteBudget sessions;
@@ -24,14 +27,18 @@ final class FetchMemoryAccount {
 
     /** @param user empty for a caller without a user */
     FetchMemoryAccount(ClientConnection connection, String user) {
-        // Callers without a user may be unauthenticated, and must not get a new share with each connection.
+        // All callers without a user share one memory limit. They may be unauthenticated, so opening more connections
+        // must not give them more memory.
         this.sessions = user.isEmpty()
                 ? connection.limits().anonymousSessions()
                 : connection.limits().sessions().of(user);
         this.responses = connection.shareOf(connection.limits().responses(), user);
     }
 
-    /** Charges a request that has arrived. Returns false if it exceeds the share, so that the stream must stop reading. */
+    /**
+     * Accounts for a request that has arrived. Returns false if the caller's memory limit is exceeded, in which case
+     * the stream must stop reading.
+     */
     boolean addRequest(FetchRequest request) {
         pendingBytes += sizeBytes(request);
         if (pendingBytes > reservedBytes && sessions.take(STEP_BYTES)) {
@@ -74,7 +81,10 @@ final class FetchMemoryAccount {
         return bytes;
     }
 
-    /** Must be called without the stream's lock, because it can admit other calls. */
+    /**
+     * Releases the memory of responses. Must be called without the stream's lock, because freeing memory can resume
+     * other calls that wait for it.
+     */
     void releaseUnread(long bytes) {
         responses.release(bytes);
     }

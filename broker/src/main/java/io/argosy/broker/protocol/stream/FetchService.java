@@ -34,7 +34,10 @@ public final class FetchService implements AutoCloseable {
     /** The extra space in a read buffer, for other log data between the entries of a response. */
     private static final int BUFFER_SLACK_BYTES = 128 << 10;
 
-    /** The divisor of the response memory budget that limits one response, or the buffered responses of a stream. */
+    /**
+     * The divisor for the memory of Fetch responses. One response may use an eighth of the free response memory, and
+     * the buffer of one stream at most an eighth of the total.
+     */
     private static final int FREE_PARTS = 8;
 
     private static final int READY_BYTES_MIN = 32 << 10;
@@ -201,8 +204,8 @@ public final class FetchService implements AutoCloseable {
     }
 
     /**
-     * Returns the response bytes that a new stream may buffer. The n-th stream gets 1/n of an eighth of the response
-     * budget, so even many stalled streams together hold only a few eighths.
+     * Returns how many response bytes a new stream may buffer. The n-th open stream gets 1/(8n) of the memory limit for
+     * responses, so that even many stalled streams together use only part of that memory.
      */
     int readyBytes() {
         long part = leading.responseBudget().max() / FREE_PARTS / Math.max(1, streams.size());

@@ -62,7 +62,9 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
     private static final int REQUEST_BYTES_MAX = 1 << 10;
     private static final long PAUSE_RECHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** How often a stream checks whether its caller has read enough of its other responses. */
+    /**
+     * How often a stream that waits for response memory checks whether its client has read enough earlier responses.
+     */
     private static final long MEMORY_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     private static final int RUNS_MIN = 8;
@@ -95,7 +97,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
     private volatile boolean onDisk;
     /** Whether the request that was just served read from disk. */
     private boolean readDisk;
-    /** The moving average of the payload size of a message run. */
+    /** The moving average of the payload size of a run of messages that are consecutive in the log. */
     private int runBytes = 16 << 10;
 
     private final class Request implements ParkedFetchRegistry.Waiter {
@@ -490,7 +492,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
             return sendEmpty(request, Code.MESSAGE_NOT_FOUND, "no message arrived in time", ask.getOffset(), bounds);
         }
         request.parkedTopicId = topicId;
-        onDisk = false; // The next messages will be in memory.
+        onDisk = false; // Switch back to the threads that serve from memory, because the next messages are cached.
         synchronized (this) {
             if (ended) {
                 return true;

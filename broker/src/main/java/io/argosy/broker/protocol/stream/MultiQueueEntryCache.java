@@ -6,9 +6,9 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The multi-queue entries that were most recently fetched from disk. A consumer of many queues needs such an entry once
- * for each of its batches, and the cache saves reading and verifying it each time. Committed entries never change, so
- * nothing is invalidated. Thread-safe.
+ * Caches recently fetched log entries that hold batches of several queues. A consumer of many queues needs such an
+ * entry once for each of its batches, and the cache saves reading it from disk and verifying it each time. Committed
+ * entries never change, so nothing is invalidated. Thread-safe.
  */
 final class MultiQueueEntryCache {
 

@@ -69,7 +69,10 @@ final class OutboundFetchResponse {
         return sizeBytes;
     }
 
-    /** Builds a response from consecutive message runs. */
+    /**
+     * Builds a response from a queue's messages, which are added one run (the consecutive messages in one log entry) at
+     * a time.
+     */
     static final class Builder {
 
         private final List<Part> parts = new ArrayList<>();
@@ -88,14 +91,18 @@ final class OutboundFetchResponse {
             this.group = group;
         }
 
-        /** Adds the run, unless it would take the payload past the limit. The first run is always added. */
+        /**
+         * Adds a run of consecutive messages, unless it would take the payload past the size limit. The first run is
+         * always added.
+         */
         boolean add(MessageRun run, LogEntry stored, int bytesMax) {
             if (Command.kindOf(stored.payload()) == Command.Kind.PUBLISH_MULTI) {
                 PublishMultiQueue.Part part = PublishMultiQueue.partWith(stored.payload(), run.firstOrdinal());
                 if (!fits(part.batch().sizeBytes(), bytesMax)) {
                     return false;
                 }
-                // A copy, because a view would keep the whole entry in memory while only the batch is counted.
+                // Copy the batch. A view would keep the whole log entry in memory, although only the batch counts
+                // against the memory limit.
                 ByteBuffer batch = ByteBuffer.allocate(part.batch().sizeBytes())
                         .put(part.batch().bytes())
                         .flip();
@@ -110,7 +117,8 @@ final class OutboundFetchResponse {
                             .orElse(group)
                             .equals(group);
             LogEntry entry = skipped ? withPayload(stored, ByteBuffer.allocate(0)) : readable(run, stored);
-            // A payload that was sliced or expanded from a batch starts with the first message of the run.
+            // If the payload was rebuilt from the stored batch, it begins with the first message to deliver, so the
+            // client has nothing to skip.
             boolean isCut = skipped || (entry != stored && Command.kindOf(entry.payload()) == Command.Kind.PUBLISH);
             append(run, entry, isCut ? 0 : run.firstOrdinal());
             return true;

@@ -35,10 +35,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The server side of one Produce stream. Batches are proposed in arrival order. They wait while there is no leader, and
- * the client is redirected if another replica is the leader.
+ * The server side of one Produce stream. Batches are proposed to Raft in arrival order. They wait while there is no
+ * leader, and the client is redirected if another replica is the leader.
  *
- * <p>As in the dispatcher of unary calls, only {@link #drain} dispatches batches, in {@link SerialRunner}. A request gets its
+ * <p>Only {@link #drain} dispatches batches, one step at a time through a {@link SerialRunner}. A request gets its
  * response when all its batches have an outcome, and counts as in flight until then. While too many bytes are in
  * flight, the stream stops reading, which closes the client's flow-control window.
  */
@@ -48,7 +48,10 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
 
     private final ServerCall<InboundProduceRequest, ProduceResponse> call;
     private final StreamCaller caller;
-    /** The user whose memory share is charged. It is fixed, because the caller's key can be revoked at any time. */
+    /**
+     * The user whose memory limit this stream's requests count against. It is determined once, because the caller's
+     * identity changes if its key is revoked.
+     */
     private final String chargedUser;
 
     private final ProduceFetchService service;
@@ -64,8 +67,8 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
     private boolean paused;
     private long waitingBytes;
     /**
-     * Present while a quota delays the first request. All waiting requests are then charged to that user's waiting
-     * bytes.
+     * Present while a rate quota delays the first queued request. During that time, all queued requests count against
+     * that user's limit on throttled bytes.
      */
     private Optional<Throttling> slowed = Optional.empty();
 
@@ -262,7 +265,10 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
         publishing.flush();
     }
 
-    /** The leader decompresses each batch once to validate it. Returns why this request may not cause that work. */
+    /**
+     * Charges the request's decompressed size to the caller, because the leader decompresses each batch once to
+     * validate it. Returns an error if that size exceeds a limit.
+     */
     private Optional<BrokerError> chargeExpansion(InboundProduceRequest in) {
         long bodiesBytes = 0;
         for (BatchRange batch : in.batches()) {

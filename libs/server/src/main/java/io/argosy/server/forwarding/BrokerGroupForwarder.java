@@ -50,7 +50,10 @@ public final class BrokerGroupForwarder implements AutoCloseable {
 
     private static final int ANSWER_BYTES_MAX = 8 << 20;
 
-    /** When a local fallback exists, each replica gets the remaining time divided by this number. */
+    /**
+     * If this server can also answer a call itself, each replica that is tried gets only the call's remaining time
+     * divided by this number.
+     */
     private static final int TRY_PARTS = 3;
 
     private static final Executor AFTER_A_PAUSE = CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, Runnable::run);
@@ -59,7 +62,10 @@ public final class BrokerGroupForwarder implements AutoCloseable {
     private final LongSupplier nanoClock;
     private final Map<ClientRpcMethod, MethodDescriptor<ByteString, ByteString>> methods = new HashMap<>();
     private final Map<InetSocketAddress, ManagedChannel> channels = new ConcurrentHashMap<>();
-    /** One unit for each call in flight. Long polls must not use up the slots that every client needs for routes. */
+    /**
+     * Counts the forwarded calls in flight, one unit per call. Route lookups have their own counter, so that long polls
+     * cannot block the lookups that every client needs.
+     */
     private final ByteBudget slots = new ByteBudget(IN_FLIGHT_MAX, 0);
 
     private final ByteBudget routeSlots = new ByteBudget(IN_FLIGHT_MAX, 0);

@@ -11,14 +11,15 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * A limit on the bytes that are in memory at one time, shared by all connections, or one caller's share of that limit.
+ * A limit on the bytes that are in memory at one time. An instance is either the whole limit (the pool), which all
+ * connections use, or one caller's view of that pool (a share).
  *
- * <p>Two rules keep callers from starving each other. Large reservations leave a quarter of the limit to small ones.
- * A share can hold no more than remains free, so one caller gets at most half of the limit, two callers a third each,
- * and there is always something left for the next one. Small reservations can exceed a share by a little, so that a
- * caller's large sends do not keep out its own acknowledgements.
+ * <p>Two rules keep callers from starving each other. First, large reservations must leave a quarter of the limit free
+ * for small ones. Second, a caller may hold no more than remains free. So one caller gets at most half of the limit,
+ * two callers get a third each, and something is always left for the next caller. Small reservations may exceed a
+ * caller's limit by a little, so that its large sends do not block its own acknowledgements.
  *
- * <p>Thread-safe. No lock is taken while nothing waits.
+ * <p>Thread-safe. A lock is taken only while reservations are waiting.
  */
 public final class ByteBudget {
 
@@ -27,12 +28,12 @@ public final class ByteBudget {
 
     private final Pool pool;
     private final boolean isShare;
-    /** The bytes currently reserved through this share. */
+    /** The bytes currently reserved through this instance, which normally represents one caller. */
     private final AtomicLong held = new AtomicLong();
-    /** The number of reservations that wait through this share; guarded by {@code pool.waiting}. */
+    /** The number of this caller's reservations that wait for free space; guarded by {@code pool.waiting}. */
     private int waitingHere;
 
-    /** The state that all shares have in common. */
+    /** The limit and the total usage, which the budgets of all callers have in common. */
     private static final class Pool {
         final long max;
         final int waitingMax;
@@ -59,13 +60,17 @@ public final class ByteBudget {
         this.isShare = isShare;
     }
 
-    /** Creates a share for one caller, such as a connection. Bytes must be released to the share that reserved them. */
+    /**
+     * Creates a budget for one caller, such as a connection, that draws on the same overall limit. Bytes must be
+     * released to the budget that reserved them.
+     */
     public ByteBudget newShare() {
         return new ByteBudget(pool, true);
     }
 
     /**
-     * Returns the share of a user. Shares are never removed, so the user must be authenticated.
+     * Returns a user's own budget, which draws on the same overall limit. The user must be authenticated, because these
+     * budgets are never removed.
      *
      * @param user the user name, or empty to get this object itself
      */
@@ -78,8 +83,8 @@ public final class ByteBudget {
     }
 
     /**
-     * Reserves all of the bytes or none. A reservation larger than the limit succeeds if the pool is empty, and one
-     * larger than a share succeeds if the share is empty.
+     * Reserves all of the bytes or none. So that a very large request can still proceed, it may exceed the overall
+     * limit if nothing is reserved at all, and the caller's limit if the caller has nothing reserved.
      *
      * @return whether the bytes were reserved; if so, the caller must release them once with {@link #release}
      */
@@ -104,8 +109,8 @@ public final class ByteBudget {
     }
 
     /**
-     * Reserves bytes that flow control cannot hold back. They may exceed the normal limits by a quarter, which a
-     * well-behaved caller never needs.
+     * Reserves memory for data that a client can send without waiting for flow control. Such data may exceed the normal
+     * limits by a quarter. A well-behaved client never needs that margin.
      *
      * @return false if even that limit is exceeded and the call must be aborted
      */
@@ -143,14 +148,17 @@ public final class ByteBudget {
         return taken >= pool.max || exceedsShare(1, taken);
     }
 
-    /** Returns whether this share holds as much as it may. An empty share is never used up, even if the pool is full. */
+    /**
+     * Returns whether this caller has reached its own limit. Always false for a caller that has reserved nothing, even
+     * if the overall limit is reached.
+     */
     public boolean isShareUsedUp() {
         return exceedsShare(1, pool.taken.get());
     }
 
     /**
-     * Returns a fair portion of the free space, at most {@code wanted}. The portion never shrinks below
-     * {@link #SMALL_BYTES_MAX}.
+     * Returns the free space divided by {@code parts}, but at least {@link #SMALL_BYTES_MAX}. The result never exceeds
+     * {@code wanted}.
      */
     public long share(long wanted, int parts) {
         return Math.max(Math.min(wanted, SMALL_BYTES_MAX), Math.min(wanted, (pool.max - pool.taken.get()) / parts));
@@ -167,8 +175,8 @@ public final class ByteBudget {
     }
 
     /**
-     * Reserves the bytes as soon as they fit. Reservations are admitted in arrival order, skipping those that do not
-     * fit yet. The slots of the wait queue are divided among shares in the same way as the bytes.
+     * Reserves the bytes as soon as they fit. Waiting reservations are granted in arrival order, skipping those that do
+     * not fit yet. Places in the wait queue are limited per caller by the same rule as bytes.
      *
      * @param admitted runs once the bytes are reserved, possibly before this method returns, on the thread that freed
      *     the space; must not block

@@ -27,7 +27,7 @@ public final class ClientConnection {
     private static final Duration UNAUTHENTICATED_STREAM_MAX = Duration.ofSeconds(40);
 
     private final ClientLimits limits;
-    /** This connection's share of each budget. */
+    /** For each server-wide memory budget, the part of it that tracks this connection's usage. */
     private final Map<ByteBudget, ByteBudget> shares = new ConcurrentHashMap<>();
 
     private final UnreadResponseCounter unread;
@@ -45,7 +45,10 @@ public final class ClientConnection {
     private volatile boolean encrypted;
 
     /**
-     * @param gate null for a connection without HTTP/2, whose requests are counted before they become calls
+     * Creates the state of a new connection.
+     *
+     * @param gate the connection's HTTP/2 flow controller; null for a connection without HTTP/2, which accounts for the
+     *     memory of its requests before they become calls
      * @param enableLargeFrames raises the maximum HTTP/2 frame size of the connection
      */
     ClientConnection(ClientLimits limits, @Nullable RequestFlowController gate, Runnable enableLargeFrames) {
@@ -115,8 +118,8 @@ public final class ClientConnection {
     }
 
     /**
-     * Like {@link #isServer}, but also true for any TLS peer if this port requests no certificates and so cannot
-     * identify servers.
+     * Returns whether the peer may be another server of the cluster. If this port requests no client certificates, it
+     * cannot identify servers, so the result is true for every TLS peer.
      */
     boolean isMaybeServer() {
         return maybeServer;
@@ -164,8 +167,8 @@ public final class ClientConnection {
     }
 
     /**
-     * Lets the call's gzip requests expand beyond 64 KiB, charged to the given user. Call this only while the call is
-     * starting.
+     * Allows the call's gzip-compressed requests to exceed 64 KiB when decompressed. The work counts against the given
+     * user's decompression rate limit. Call this only while the call is starting.
      */
     public void allowDecompression(String caller) {
         GzipRequestDecompressor.admit(caller, this);
@@ -175,13 +178,17 @@ public final class ClientConnection {
         return unread;
     }
 
-    /** Returns the share of a budget that a user has, or that this connection has if the user is empty. */
+    /**
+     * Returns the part of a server-wide memory budget that the user may use, or that this connection may use if the
+     * user is empty.
+     */
     public ByteBudget shareOf(ByteBudget budget, String caller) {
         return caller.isEmpty() ? shares.computeIfAbsent(budget, ByteBudget::newShare) : budget.of(caller);
     }
 
     /**
-     * Charges the stream's incomplete messages to the given user's share. Call this only while the stream is starting.
+     * Counts the stream's partly received messages against the given user's memory limit. Call this only while the
+     * stream is starting.
      */
     public void chargeTo(String caller) {
         allowDecompression(caller);
@@ -191,8 +198,8 @@ public final class ClientConnection {
     }
 
     /**
-     * Lets the stream stay open, but puts it {@link #putOnProbation on probation} whenever a message is incomplete.
-     * Call this only while the stream is starting.
+     * Requires each message of the stream to arrive quickly: the stream may stay open, but is {@link #putOnProbation
+     * aborted} if a message stays incomplete for too long. Call this only while the stream is starting.
      */
     public void expectPromptMessages() {
         allowDecompression("");
@@ -203,7 +210,7 @@ public final class ClientConnection {
 
     /**
      * Restricts an unauthenticated stream: no message may exceed one flow-control window, and the stream is
-     * {@link #putOnProbation on probation}. Call this only while the stream is starting.
+     * {@link #putOnProbation aborted} after a time limit. Call this only while the stream is starting.
      */
     public void keepSmall() {
         if (gate != null) {
@@ -212,10 +219,11 @@ public final class ClientConnection {
     }
 
     /**
-     * Puts a call on probation: it is aborted after the given time, or earlier if too many calls are on probation.
+     * Limits the lifetime of a call whose memory is not charged to any caller (puts it "on probation"). The call is
+     * aborted after the given time, or earlier if there are too many such calls.
      *
      * @param stream the stream ID that {@link #expect} returned
-     * @return the action that ends the probation; both it and this method must run on the connection's thread
+     * @return the action that lifts the limit; both it and this method must run on the connection's thread
      */
     public Runnable putOnProbation(int stream, Duration time) {
         return gate == null ? () -> {} : gate.putOnProbation(stream, time);
@@ -246,8 +254,9 @@ public final class ClientConnection {
     }
 
     /**
-     * Enables {@link Http2FrameSizeUpgrade} if a message of an authenticated caller is large, and the caller's share of the memory
-     * for such frames allows it. Runs on the connection's thread.
+     * Raises the connection's maximum HTTP/2 frame size ({@link Http2FrameSizeUpgrade}) when an authenticated caller
+     * has a large message. Does nothing if the caller's memory limit for large frames is reached. Runs on the
+     * connection's thread.
      */
     public void enableLargeFramesFor(String caller, int sizeBytes) {
         if (hasLargeFrames || sizeBytes <= RequestFlowController.WINDOW_BYTES) {

@@ -10,8 +10,9 @@ import io.grpc.netty.shaded.io.netty.util.internal.PlatformDependent;
 public final class ClientLimits {
 
     /**
-     * Each budget is the heap size, or the direct memory limit if smaller, divided by this number. A request is in
-     * memory twice until it is stored, as is a response while it is written, and other replicas forward as much again.
+     * The divisor that gives the size of each memory budget from the heap size, or from the direct memory limit if that
+     * is smaller. Real usage is a multiple of a budget: a request or response is in memory twice while it is processed,
+     * and other replicas forward the same amount again.
      */
     private static final int MEMORY_PARTS = 8;
 
@@ -91,7 +92,10 @@ public final class ClientLimits {
         return responses;
     }
 
-    /** Returns the one share of {@link #requests} for all callers that need a key and have not shown a valid one. */
+    /**
+     * Returns the part of the {@link #requests} memory that all unauthenticated callers use together. These are the
+     * callers that need an access key and have not shown a valid one.
+     */
     public ByteBudget unauthenticatedRequests() {
         return unauthenticatedRequests;
     }
@@ -101,17 +105,25 @@ public final class ClientLimits {
         return sessions;
     }
 
-    /** Returns the one share of {@link #sessions} for the pending fetches of all callers without a user. */
+    /**
+     * Returns the part of the {@link #sessions} memory that all callers without a user use together for their pending
+     * fetches.
+     */
     public ByteBudget anonymousSessions() {
         return anonymousSessions;
     }
 
-    /** Returns the memory for the streams of {@link UnreadResponseCounter}. */
+    /**
+     * Returns the memory budget for streams whose call has ended but whose response the client has not read; see
+     * {@link UnreadResponseCounter}.
+     */
     ByteBudget endedStreams() {
         return endedStreams;
     }
 
-    /** Returns the memory for the incomplete frames of connections that may send large ones. */
+    /**
+     * Returns the memory budget for partly received HTTP/2 frames, on connections whose maximum frame size was raised.
+     */
     ByteBudget largeFrames() {
         return largeFrames;
     }

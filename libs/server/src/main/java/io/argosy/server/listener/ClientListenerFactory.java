@@ -33,7 +33,10 @@ public final class ClientListenerFactory {
     /** The maximum number of messages in one request. */
     public static final int MESSAGES_MAX = 0xffff;
 
-    /** The largest message that fits into the first flow-control window, which a client can send unsolicited. */
+    /**
+     * The largest message that fits into the initial HTTP/2 flow-control window. A client can send that much before the
+     * server has reserved memory for it.
+     */
     public static final int UNSOLICITED_BYTES_MAX =
             RequestFlowController.WINDOW_BYTES - RequestFlowController.MESSAGE_HEADER_BYTES;
 
@@ -68,8 +71,8 @@ public final class ClientListenerFactory {
             Logger.getLogger("io.grpc.netty.shaded.io.grpc.netty.NettyServerTransport.connections");
 
     /**
-     * The gRPC logger that prints a stack trace whenever a client disconnects before reading its response. It is
-     * filtered likewise.
+     * The gRPC logger that prints a stack trace whenever a client disconnects before reading its response. A filter
+     * drops those records, because any client can cause them.
      */
     private static final Logger SERVER_HANDLER =
             Logger.getLogger("io.grpc.netty.shaded.io.grpc.netty.NettyServerHandler");

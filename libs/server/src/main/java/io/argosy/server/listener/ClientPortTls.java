@@ -51,8 +51,8 @@ public final class ClientPortTls {
     private static final Duration RENEWED_BEFORE = Duration.ofDays(14);
 
     /**
-     * A short-lived certificate is due for renewal when its lifetime divided by this number remains. Renewal tools act
-     * before that.
+     * A short-lived certificate is due for renewal in the last fifth of its lifetime; this is the divisor. Renewal
+     * tools normally replace it earlier.
      */
     private static final int LAST_PART = 5;
 

@@ -144,8 +144,10 @@ final class ConnectionLimit {
 
     /**
      * Returns whether a rejected connection may stay open to receive an error message, and if so counts it until
-     * {@link #notified} is called. This alternates per address: gRPC clients try their next address only if the connection
-     * closes without a response, but clients that come back should learn the reason.
+     * {@link #notified} is called.
+     *
+     * <p>For each client address, only every second rejection gets a message. The first connection is closed without
+     * one, because gRPC clients try their next server address only then. A client that comes back is told the reason.
      */
     boolean mayNotify(SocketAddress client) {
         synchronized (closedSilently) {

@@ -6,15 +6,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Limits the rate at which one caller can make a server unpack small requests into large ones.
+ * Limits how fast one caller can make a server decompress data, as a defense against small requests that become huge.
  *
- * <p>A request can always expand to 16 times its size or to 64 KiB, because that work is proportional to the bytes that
- * the caller has sent. Any further expansion is charged to the user, or to the connection if there is no user, whether
- * or not the request then succeeds. Thread-safe.
+ * <p>A request may always decompress to 16 times its size or to 64 KiB, because that work is proportional to the bytes
+ * that the caller has sent. Anything beyond that counts against the rate limit of the user, or of the connection if
+ * there is no user, even if the request then fails. Thread-safe.
  */
 public final class DecompressionRateLimiter {
 
-    /** The rate at which a caller's requests can expand beyond their free size. */
+    /** The decompressed bytes per second that each caller may cause, beyond the allowance that every request has. */
     public static final int BYTES_PER_SECOND = 128 << 20;
 
     /** The reason for a rejection. The request can be retried. */
@@ -27,7 +27,10 @@ public final class DecompressionRateLimiter {
 
     private final LongSupplier nanoClock;
 
-    /** The time at which each caller's charges are paid off. The key is a user name or a connection. */
+    /**
+     * For each caller, the time at which its past decompression has been paid for at the allowed rate. The key is a
+     * user name or a connection.
+     */
     private final Map<Object, Long> paidNanos = new ConcurrentHashMap<>();
 
     public DecompressionRateLimiter(LongSupplier nanoClock) {
@@ -35,7 +38,7 @@ public final class DecompressionRateLimiter {
     }
 
     /**
-     * Returns the size to which a request can expand now.
+     * Returns the maximum decompressed size that a request of this caller may have now.
      *
      * @param user an authenticated user, or empty
      * @return {@link Long#MAX_VALUE} unless the caller has exceeded its rate
@@ -45,7 +48,7 @@ public final class DecompressionRateLimiter {
         return paid != null && debtNanos(paid, nanoClock.getAsLong()) > 0 ? freeBytes(requestBytes) : Long.MAX_VALUE;
     }
 
-    /** Charges the caller for a request that expands to the given size. */
+    /** Counts a request's decompressed size against the caller's rate limit. */
     public void charge(String user, ClientConnection connection, long requestBytes, long expandedBytes) {
         long chargedBytes = expandedBytes - freeBytes(requestBytes);
         if (chargedBytes <= 0) {
@@ -64,8 +67,8 @@ public final class DecompressionRateLimiter {
     }
 
     /**
-     * Returns the caller's debt, limited to one second of credit or debt. A larger debt means that the clock was set
-     * back.
+     * Returns how far the caller is ahead of its allowed rate, in nanoseconds. A negative result is unused allowance,
+     * which is capped at one second. More than one second ahead means that the clock was set back, and counts as 0.
      */
     private static long debtNanos(long paidNanos, long nowNanos) {
         long debt = paidNanos - nowNanos;

@@ -15,11 +15,11 @@ import java.util.zip.GZIPInputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decompresses requests that a client sends with {@code grpc-encoding: gzip}. A request of an unauthenticated caller can
- * expand to 64 KiB. Requests of all other callers are charged to an {@link DecompressionRateLimiter}.
+ * Decompresses requests that a client sends with {@code grpc-encoding: gzip}. A request of an unauthenticated caller
+ * may have at most 64 KiB when decompressed. All other callers are limited by a {@link DecompressionRateLimiter}.
  *
- * <p>For maintainers. gRPC does not tell a decompressor which call it works for, but it reads the decompressed stream in
- * the call's context. A stream tracer puts a slot for the caller into that context.
+ * <p>gRPC does not tell a decompressor which call it works for, but it reads the decompressed stream in the call's
+ * context. This class is therefore also a stream tracer, which adds a holder for the caller's identity to that context.
  */
 final class GzipRequestDecompressor extends ServerStreamTracer.Factory implements Decompressor {
 
@@ -48,7 +48,10 @@ final class GzipRequestDecompressor extends ServerStreamTracer.Factory implement
                 .decompressorRegistry(DecompressorRegistry.getDefaultInstance().with(gzip, true));
     }
 
-    /** Lets the starting call's requests expand beyond 64 KiB, charged to the given caller. */
+    /**
+     * Allows the requests of the call that is starting to exceed 64 KiB when decompressed. The work counts against the
+     * given caller's rate limit.
+     */
     static void admit(String user, ClientConnection connection) {
         CallerSlot slot = SLOT.get();
         if (slot != null) {

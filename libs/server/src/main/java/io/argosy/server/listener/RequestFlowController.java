@@ -52,7 +52,7 @@ final class RequestFlowController implements Http2LocalFlowController {
      */
     private final Http2Connection.PropertyKey key;
 
-    /** Holds the action that ends the probation of a stream. */
+    /** The key of the stream property that holds the action to cancel the stream's abort timeout. */
     private final Http2Connection.PropertyKey probationKey;
 
     private final ClientLimits limits;
@@ -79,7 +79,7 @@ final class RequestFlowController implements Http2LocalFlowController {
     /** Marks a stream of an unauthenticated caller. */
     private static final Object KEPT_SMALL = new Object();
 
-    /** Marks a stream that is on probation while a message is incomplete. */
+    /** Marks a stream that is aborted if one of its messages stays incomplete for too long. */
     private static final Object PROMPT = new Object();
 
     private RequestFlowController(Http2ConnectionHandler handler, ClientLimits limits) {
@@ -109,7 +109,7 @@ final class RequestFlowController implements Http2LocalFlowController {
         return gate;
     }
 
-    /** Returns the share of the request memory for calls without a user. */
+    /** Returns this connection's part of the request memory, which its calls without a user are charged to. */
     ByteBudget connectionShare() {
         return connectionShare;
     }
@@ -126,23 +126,32 @@ final class RequestFlowController implements Http2LocalFlowController {
         return stream.id();
     }
 
-    /** Puts the starting call on probation, and aborts it if a message exceeds the initial window. */
+    /**
+     * Restricts the call that is starting: it is aborted after the given lifetime, or if a message exceeds the initial
+     * flow-control window.
+     */
     void keepSmall(Duration lifetime) {
         newest().setProperty(key, KEPT_SMALL);
         var unused = putOnProbation(newest(), lifetime);
     }
 
-    /** Charges the incomplete messages of the starting call to the given share. */
+    /** Charges the partly received messages of the call that is starting to the given memory budget. */
     void chargeTo(ByteBudget share) {
         newest().setProperty(key, share);
     }
 
-    /** See {@link ClientConnection#putOnProbation}. */
+    /**
+     * Aborts the stream after the given time unless the returned action runs first; see
+     * {@link ClientConnection#putOnProbation}.
+     */
     Runnable putOnProbation(int stream, Duration time) {
         return putOnProbation(connection.stream(stream), time);
     }
 
-    /** See {@link ClientConnection#expectPromptMessages}. */
+    /**
+     * Aborts the call that is starting if one of its messages stays incomplete for too long; see
+     * {@link ClientConnection#expectPromptMessages}.
+     */
     void expectPromptMessages() {
         newest().setProperty(key, PROMPT);
     }
@@ -230,9 +239,10 @@ final class RequestFlowController implements Http2LocalFlowController {
     }
 
     private void firstFrame(Http2Stream stream, RequestSizeListener request, ByteBuf data, boolean endOfStream) {
+        // If the first frame is too short to hold the gRPC message header, assume the maximum size. Real clients never
+        // split the header.
         int sizeBytes = data.readableBytes() < MESSAGE_HEADER_BYTES
-                ? ClientListenerFactory
-                        .REQUEST_BYTES_MAX // Real clients never split the header, so assume the maximum size.
+                ? ClientListenerFactory.REQUEST_BYTES_MAX
                 : (int) Math.min(Integer.MAX_VALUE, data.getUnsignedInt(data.readerIndex() + 1));
         PartialRequest arriving = new PartialRequest(request, (long) MESSAGE_HEADER_BYTES + sizeBytes);
         stream.setProperty(key, arriving);

@@ -45,8 +45,8 @@ final class StreamMessageMemoryTracker {
         void end();
 
         /**
-         * Reports an incomplete message. Returns the action that ends the probation, or empty if the stream is not on
-         * probation.
+         * Reports a partly received message. If the stream must complete its messages within a time limit, starts that
+         * timeout and returns the action that cancels it. Otherwise returns empty.
          */
         Optional<Runnable> probation();
     }
@@ -92,7 +92,9 @@ final class StreamMessageMemoryTracker {
         boolean unsolicited = bytes <= ClientListenerFactory.UNSOLICITED_BYTES_MAX;
         endProbation = call.probation();
         if (unsolicited && endProbation.isPresent()) {
-            return; // Charging it would let unauthenticated callers use up the memory for small requests.
+            // This small message is bounded by a timeout, so it is not charged. Charging it would let unauthenticated
+            // callers use up the memory for small requests.
+            return;
         }
         if (bytes <= bytesMax && (unsolicited ? budget.takeUnsolicited(bytes) : budget.take(bytes))) {
             takenBytes = bytes;

@@ -4,15 +4,19 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 
 /**
- * Limits, across all connections, the calls that are on probation: their request is incomplete and is not charged to
- * any caller, because the caller is unauthenticated or has used up its share of the request memory.
+ * Limits, across all connections, the calls whose request is still arriving and whose memory is not charged to any
+ * caller (calls "on probation"). This applies if the caller is unauthenticated or has reached its limit of request
+ * memory.
  *
- * <p>When there are too many, the oldest call is aborted. A genuine request arrives right after its headers, so stalled
- * calls cannot block it. Thread-safe.
+ * <p>When there are too many such calls, the oldest one is aborted. A genuine request arrives right after its headers,
+ * so stalled calls cannot block it. Thread-safe.
  */
 final class UnchargedCallLimiter {
 
-    /** The maximum number of calls on probation. Each can buffer one flow-control window, 8 MiB in total. */
+    /**
+     * The maximum number of incomplete calls that are not charged to any caller. Each can buffer one flow-control
+     * window, 8 MiB in total.
+     */
     static final int CALLS_MAX = 128;
 
     /** The action that aborts each call, oldest first; guarded by this. */

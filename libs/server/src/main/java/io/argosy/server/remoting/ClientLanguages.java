@@ -12,7 +12,8 @@ public final class ClientLanguages {
     private static final int OTHER = 7;
 
     /**
-     * The ordinal of 4.9.0. Since 3.x, each version takes two ordinals, and each minor version has ten patch versions.
+     * The number that stands for version 4.9.0 in a remoting header. Since 3.x, RocketMQ uses two numbers per version,
+     * and reserves ten patch versions per minor version.
      */
     private static final int OF_490 = 393;
 

@@ -38,12 +38,18 @@ public final class EndTransactionHandler {
         this.ownGroup = ownGroup;
     }
 
-    /** Returns the position that stands for the ticket of a delayed or half message in an offset ID (ADR 29). */
+    /**
+     * Encodes the internal ID (ticket) of a delayed or half message as the position field of RocketMQ's offset message
+     * ID (ADR 29).
+     */
     public static long pendingPosition(long ticket) {
         return PENDING | ticket;
     }
 
-    /** Returns the ticket in the position of a half message. Earlier versions used the ticket itself as the position. */
+    /**
+     * Extracts the internal ID (ticket) of a half message from the position field of its offset message ID. Earlier
+     * versions wrote the plain ticket into that field.
+     */
     public static long ticket(long position) {
         return position & ((1L << TICKET_BITS) - 1);
     }
@@ -85,8 +91,9 @@ public final class EndTransactionHandler {
     }
 
     /**
-     * Matches the values of bname, commitLogOffset and commitOrRollback. Clients sign values in the order of the field
-     * names, so these three are adjacent.
+     * Returns a pattern that finds the fields bname, commitLogOffset and commitOrRollback, with these values, in a
+     * request's signed bytes. The three values are adjacent, because clients sign the values in the order of the field
+     * names.
      */
     static Pattern signedPart(String brokerGroup, long ticket, TransactionResolution outcome) {
         return Pattern.compile(Pattern.quote(brokerGroup) + "(/\\d{1,3})?" + pendingPosition(ticket)

@@ -15,8 +15,9 @@ import java.util.List;
 final class FrameWriter {
 
     /**
-     * The size from which a body is not copied, and pending frames are passed to the channel without waiting for the end
-     * of the turn, so that they count towards its writability.
+     * The size of a write buffer. A body of at least this size is written without being copied. Once this many bytes
+     * are pending, they are passed to the channel before the event-loop turn ends, so that Netty's backpressure
+     * accounts for them.
      */
     static final int BUFFER_BYTES = 16 << 10;
 

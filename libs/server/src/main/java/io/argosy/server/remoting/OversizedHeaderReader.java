@@ -26,7 +26,7 @@ final class OversizedHeaderReader {
     private boolean escaped;
     private int stringBytes;
 
-    /** @param second the second number of the frame's prefix */
+    /** @param second the frame's second 32-bit word, which holds the header's format and length */
     OversizedHeaderReader(int second) {
         this.second = second;
         this.missingBytes = RemotingFrame.headerBytes(second);
@@ -77,7 +77,8 @@ final class OversizedHeaderReader {
         } else if (++stringBytes <= STRING_BYTES_MAX) {
             keep(next);
         } else if (stringBytes == STRING_BYTES_MAX + 1 && depth <= 1) {
-            kept.position(kept.position() - STRING_BYTES_MAX); // A prefix could end inside an escape sequence.
+            // Drop the whole string instead of truncating it, because a cut could split an escape sequence.
+            kept.position(kept.position() - STRING_BYTES_MAX);
         }
         escaped = next == '\\' && !escaped;
     }
@@ -99,7 +100,7 @@ final class OversizedHeaderReader {
      */
     RemotingFrame frame() {
         if (RemotingFrame.isBinary(second)) {
-            kept.putInt(0).putInt(0); // The lengths of the remark and of the fields.
+            kept.putInt(0).putInt(0); // Append a length of 0 for both the remark and the fields.
         }
         return RemotingFrame.decode(second, kept.flip());
     }

@@ -89,7 +89,7 @@ public final class RemotingConnection extends ByteToMessageDecoder
     // These fields are used on the connection's thread.
     private long lastFrameNanos;
     private long grantedBytes;
-    /** The share of the request memory that is charged for the arriving frame. */
+    /** The memory budget that the partly received frame is charged to. */
     private Optional<ByteBudget> frameMemory = Optional.empty();
     /** The user of the last frame with a valid key; empty before the first one. */
     private volatile String verifiedUser = "";
@@ -145,8 +145,8 @@ public final class RemotingConnection extends ByteToMessageDecoder
     public void handlerAdded(ChannelHandlerContext added) {
         context = added;
         writer = Optional.of(new FrameWriter(added));
-        // If this process dies, clients get a TCP reset. After a normal close, clients up to 4.9.8 keep waiting for 30
-        // s.
+        // Set SO_LINGER to 0, so that clients get a TCP reset if this process dies. After a normal close, clients up to
+        // 4.9.8 would keep waiting for 30 s.
         setLinger(0);
         lastFrameNanos = System.nanoTime();
         checkIdle(IDLE_NANOS);
@@ -233,13 +233,13 @@ public final class RemotingConnection extends ByteToMessageDecoder
         int bodyBytes = (int) frameBytes - headBytes;
         ByteString body = ByteString.copyFrom(in.nioBuffer(in.readerIndex(), bodyBytes));
         in.skipBytes(bodyBytes);
-        releaseMemory(); // The calls for this frame are charged separately.
+        releaseMemory(); // Release the frame's memory, because the in-process calls that handle it reserve their own.
         received(frame.withBody(body));
     }
 
     /**
-     * The superclass requests another read whenever it has passed no message on, which this handler never does. That
-     * would defeat {@link #readIfPossible}.
+     * Does not call the superclass, which requests another read whenever no message was passed down the pipeline. This
+     * handler never passes one on, so {@link #readIfPossible} could never pause reading.
      */
     @Override
     public void channelReadComplete(ChannelHandlerContext channel) {
@@ -497,7 +497,7 @@ public final class RemotingConnection extends ByteToMessageDecoder
         return context().channel().isWritable() && !answerMemory().isFull();
     }
 
-    /** Returns the share of the response memory that this connection's user has. Any thread. */
+    /** Returns the part of the response memory that this connection's user may use. Callable from any thread. */
     public ByteBudget answerMemory() {
         return connection.limits().responses().of(user());
     }

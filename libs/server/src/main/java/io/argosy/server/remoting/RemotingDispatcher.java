@@ -106,7 +106,8 @@ public final class RemotingDispatcher implements NonGrpcProtocol {
         if (closed().isPresent()
                 && RequestCode.GET_ROUTE.matches(request.frame)
                 && request.frame.body().isEmpty()) {
-            // A client begins with a route request, and a new cluster is ready in a moment.
+            // Delay the route request instead of rejecting it. It is a client's first request, and a new cluster starts
+            // accepting clients within moments.
             request.connection.later(OPENING_NANOS, () -> dispatchIfOpen(request));
         } else {
             dispatchIfOpen(request);
@@ -142,7 +143,7 @@ public final class RemotingDispatcher implements NonGrpcProtocol {
                                 + " host:10911, instead");
     }
 
-    /** Returns whether access control is on or only logs. */
+    /** Returns whether access control is enabled, either enforcing permissions or only logging violations. */
     boolean needsKeys() {
         return parts.keys.checksRoutes();
     }

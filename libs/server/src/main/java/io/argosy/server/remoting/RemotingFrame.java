@@ -42,7 +42,10 @@ public record RemotingFrame(
     /** The size of the two numbers that begin a frame: its length and the length of its header. */
     static final int PREFIX_BYTES = 8;
 
-    /** The numbers of a binary header, with the lengths of the remark and of all fields. */
+    /**
+     * The size of the fixed-length fields of a binary header, including the two length fields for the remark and for
+     * the named fields.
+     */
     private static final int BINARY_FIXED_BYTES = 21;
 
     private static final int HELD_BYTES_MIN = 500;
@@ -118,7 +121,7 @@ public record RemotingFrame(
         return second & HEADER_LENGTH;
     }
 
-    /** Returns whether the second number of the prefix announces a binary header. */
+    /** Returns whether a frame's second 32-bit word announces a binary header instead of a JSON header. */
     static boolean isBinary(int second) {
         return second >>> 24 == 1;
     }

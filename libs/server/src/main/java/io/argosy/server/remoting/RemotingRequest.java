@@ -27,8 +27,8 @@ public final class RemotingRequest {
     public static final int TEXT_BYTES_MAX = 512 << 10;
 
     /**
-     * The C++ client reads both an error and a missing response as "no offset". After this value it retries in its next
-     * rebalance.
+     * The response that tells the C++ client that an offset query failed, so that it retries in its next rebalance. It
+     * would treat both an error code and a missing response as "no offset".
      */
     private static final Map<String, String> CPP_OFFSET_QUERY_FAILED = Map.of("offset", "-2");
 
@@ -133,7 +133,9 @@ public final class RemotingRequest {
         return connection.clients().namespaces().full(namespace(), name);
     }
 
-    /** Returns the client's namespace if the cluster keeps its names apart, and otherwise an empty string. */
+    /**
+     * Returns the client's namespace if the cluster isolates that namespace from others, and otherwise an empty string.
+     */
     public String isolatedNamespace() {
         return connection.clients().namespaces().isolated(namespace());
     }
@@ -238,8 +240,8 @@ public final class RemotingRequest {
     }
 
     /**
-     * Returns a request for calls that do not produce this request's response and may outlive it. It keeps only the
-     * data that identifies the client.
+     * Returns a copy of this request for background calls, which do not produce its response and may outlive it. The
+     * copy keeps only the data that identifies the client.
      */
     public RemotingRequest detached(Consumer<String> failed) {
         RemotingRequest beside = new RemotingRequest(connection, frame.withoutContent(ABOUT_CLIENTS));
@@ -266,7 +268,10 @@ public final class RemotingRequest {
         actions.forEach(Runnable::run);
     }
 
-    /** Replaces the response to an admin call that is rejected for its credentials or permissions. */
+    /**
+     * Sets the action that runs, instead of the default error response, if an admin call is rejected for its
+     * credentials or permissions.
+     */
     public void onDenied(Consumer<String> action) {
         denial = action;
     }

@@ -22,10 +22,12 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Handles the route requests of remoting clients. Clients retry a send immediately only on another broker name, so each
- * replica of a broker group has its own name: the first for reading and writing, the others for writing. All names lead
- * to the same queues. The number of names never changes when a replica fails, because applications select queues by it;
- * the name of a failed replica leads to a live one.
+ * Handles the route requests of remoting clients.
+ *
+ * <p>Clients retry a failed send immediately only if the route has another broker name. Each replica of a broker group
+ * therefore gets its own broker name, and all names lead to the same queues. The first name is for reading and writing,
+ * and the others are for writing only. If a replica fails, its name points to a live replica instead of being removed,
+ * because applications select queues by their count.
  */
 public final class RemotingRouteHandler {
 
@@ -99,8 +101,9 @@ public final class RemotingRouteHandler {
     }
 
     /**
-     * Accepts and ignores the queue counts of an ordered topic, which clients use while a broker is away: routes always
-     * have all queues. Any other key-value configuration is rejected.
+     * Handles a change of the name server's key-value configuration. The queue counts of an ordered topic are accepted
+     * and ignored: clients need them only if a route omits an unavailable broker, and Argosy's routes always have all
+     * queues. Any other configuration is rejected.
      */
     static void changeKeyValueConfig(RemotingRequest request) {
         if (request.text("namespace").equals("ORDER_TOPIC_CONFIG")) {
@@ -138,7 +141,8 @@ public final class RemotingRouteHandler {
             // A name server forwards the signed fields to a broker as headers, whose size is limited.
             throw RemotingResponseCode.illegal("the request is too long");
         }
-        // The gRPC route query checks the permission. Its route is not used, because it has another form.
+        // Make a gRPC route query only to check the permission. The route that it returns is not used, because remoting
+        // clients need another format.
         var query = QueryRouteRequest.newBuilder().setTopic(RemotingRequest.resource(topic));
         request.call(
                 MessagingServiceGrpc.getQueryRouteMethod(), request.clientId(""), query.build(), TIMEOUT, response -> {
@@ -176,7 +180,8 @@ public final class RemotingRouteHandler {
             return singleQueue(source.availableGroups().stream(), Permission.READ_WRITE);
         }
         if (topic.equals(CREATE_TOPIC_KEY)) {
-            // This route has no queues, because a producer that gets no route for its own topic would send to these.
+            // Return a route without usable queues. A producer that gets no route for its own topic falls back to this
+            // topic's route, and would send to its queues.
             Stream<BrokerGroup> groups = source.availableGroups().stream();
             return singleQueue(groups.filter(group -> group.autoCreateQueues().isPresent()), Permission.NONE);
         }

@@ -63,7 +63,8 @@ final class RequestAuthenticator {
             return false;
         }
         request.user = identity.isKnown() ? identity.user() : connection.user();
-        // A key is checked now; a certificate may have been revoked since it was issued.
+        // Record when the credential was valid, for revocation checks: now for an access key, and the time of issue for
+        // a certificate.
         request.userSinceMillis = identity.isKnown() ? clock.millis() : connection.userSinceMillis();
         if (!keys.admits(request.user)) {
             request.respond(
@@ -84,7 +85,8 @@ final class RequestAuthenticator {
         String accessKey = request.textOr(ACCESS_KEY, "");
         audit.failedLogin(request, accessKey, why);
         RemotingConnection connection = request.connection;
-        // A large frame is slow to send anyway, and no memory is reserved for it while it waits.
+        // Delay the rejection of small requests only. A large request is slow to send anyway, and it would use
+        // unaccounted memory during the delay.
         boolean small = request.frame.body().size() <= ByteBudget.SMALL_BYTES_MAX;
         if (!accessKey.isEmpty() && small && delayed.add(connection)) {
             connection.later(WRONG_SECRET_DELAY_NANOS, () -> {
@@ -126,7 +128,8 @@ final class RequestAuthenticator {
         }
         AuthenticationResult ofOldClient =
                 keys.identify(accessKey, signed(request.frame, SIGNATURE, UNIQUE_KEY_QUERY), signature, inEveryMode);
-        // A disabled user with a correct signature must get that reason from either form.
+        // Use the second result unless its signature is wrong too, so that a disabled user with an old client is told
+        // the real reason.
         return ofOldClient.isUnknownKey() ? identity : ofOldClient;
     }
 

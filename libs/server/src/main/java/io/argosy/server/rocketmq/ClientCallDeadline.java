@@ -21,8 +21,8 @@ record ClientCallDeadline(long deadlineNanos, long answerNanos, boolean endless,
     private static final long DEFAULT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     /**
-     * The client's timeout divided by this number is reserved for sending the response, which is slower when many calls
-     * end at once.
+     * The fraction of the client's timeout (1 divided by this number) that is reserved for sending the response.
+     * Sending is slower when many calls end at the same time.
      */
     private static final int ANSWER_PARTS = 5;
 
@@ -42,7 +42,7 @@ record ClientCallDeadline(long deadlineNanos, long answerNanos, boolean endless,
         in(answerNanos - nanoClock.getAsLong()).execute(action);
     }
 
-    /** For a call without a deadline, runs the action after the time that the client has to read the response. */
+    /** If the call has no deadline, runs the action once the client has had enough time to read the response. */
     void whenReadTooSlowly(Runnable action) {
         if (endless) {
             in(DEFAULT_NANOS).execute(action);

@@ -56,7 +56,9 @@ public final class IncomingCall implements RequestSizeListener {
     private final InstantSource clock;
     private ByteString request = ByteString.EMPTY;
     private String namespace = "";
-    /** Ends the call's probation. Used only on the connection's thread. */
+    /**
+     * Cancels the timeout that aborts the call if its request arrives too slowly. Used only on the connection's thread.
+     */
     private Optional<Runnable> endProbation = Optional.empty();
 
     // Guarded by this: gRPC calls are not thread-safe, and completion can race with cancellation.
@@ -114,7 +116,7 @@ public final class IncomingCall implements RequestSizeListener {
         return admission.identity();
     }
 
-    /** Returns the caller's share of the memory for responses. */
+    /** Returns the part of the response memory that this caller may use. */
     public ByteBudget responseMemory() {
         return answers;
     }
@@ -167,8 +169,8 @@ public final class IncomingCall implements RequestSizeListener {
     }
 
     /**
-     * Charges an incomplete request to the memory budget. If that fails, the call goes on probation instead of being
-     * rejected, because some error responses must echo parts of the request.
+     * Charges a partly received request to the memory budget. If the budget is full, the request must instead arrive
+     * within a time limit. It is not rejected yet, because some error responses must echo parts of the request.
      */
     private void chargeIncomplete(long bytes) {
         if (endProbation.isEmpty() && (admission.unauthenticated() || !count(bytes))) {
@@ -187,7 +189,8 @@ public final class IncomingCall implements RequestSizeListener {
         } else if (sizeBytes > ClientListenerFactory.REQUEST_BYTES_MAX) {
             rejectTooLarge(sizeBytes);
         } else if (count(0)) {
-            // From here on, the bounded queue accounts for the stream.
+            // Cancel the arrival timeout. The call now waits for memory in a bounded queue, which limits the number of
+            // such streams.
             endProbation.ifPresent(Runnable::run);
             if (admission.unauthenticated()) {
                 requests = connection.limits().unauthenticatedRequests();
@@ -434,9 +437,8 @@ public final class IncomingCall implements RequestSizeListener {
                 connection.unreadResponses().add();
             }
             call.close(status, new Metadata());
-            request =
-                    ByteString.EMPTY; // Release the request, because this object may live until the client has read the
-            // response.
+            // Release the request, because this object may live until the client has read the response.
+            request = ByteString.EMPTY;
         }
         requests.release(bytes);
     }

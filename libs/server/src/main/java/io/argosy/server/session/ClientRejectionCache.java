@@ -8,9 +8,9 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Remembers why clients' settings were rejected, so that any replica can return the reason from the client's next
- * QueryRoute call. Many clients report only QueryRoute errors to their application, and that call names no consumer
- * group to check. Thread-safe.
+ * Remembers why a client's settings were rejected, so that any replica can return the reason in the response to the
+ * client's next QueryRoute call. Many clients report only QueryRoute errors to their application. The reason cannot be
+ * recomputed for that call, because the call names no consumer group. Thread-safe.
  */
 public final class ClientRejectionCache {
 

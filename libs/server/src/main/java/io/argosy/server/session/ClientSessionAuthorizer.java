@@ -53,12 +53,12 @@ public interface ClientSessionAuthorizer {
             writes = List.copyOf(writes);
         }
 
-        /** Returns a claim for a consumer group and no topics. */
+        /** Returns the access declaration of a client that uses a consumer group and no topics. */
         public static AccessClaim ofGroup(String group) {
             return new AccessClaim(group, List.of(), List.of());
         }
 
-        /** Returns a claim to write to one topic. */
+        /** Returns the access declaration of a client that writes to one topic. */
         public static AccessClaim toWrite(String topic) {
             return new AccessClaim("", List.of(), List.of(topic));
         }
@@ -80,14 +80,14 @@ public interface ClientSessionAuthorizer {
     AuthenticationResult identify(ClientHeaders headers);
 
     /**
-     * Returns whether the client can have no permissions at all. Its settings are still read, so that it can be sent
-     * the reason.
+     * Returns whether the client is unauthenticated and therefore has no permissions. The server still reads its
+     * settings, in order to send it the reason.
      */
     default boolean isUnauthenticated(ClientHeaders headers) {
         return false;
     }
 
-    /** Returns the error to send if the client lacks permission for the claim. */
+    /** Returns the error to send if the client lacks a permission for the group or topics that it declares. */
     Optional<Status> problem(ClientHeaders headers, ClientConnection connection, AccessClaim claim);
 
     /**

@@ -110,8 +110,8 @@ public final class ClientSettingsNegotiator {
         ClientSettingsPolicy own =
                 ofGroup.apply(sent.getSubscription().getGroup().getName());
         Subscription.Builder subscription = sent.getSubscription().toBuilder()
-                // The broker keeps the order. A client with this flag would retry failed messages locally, and
-                // block the rest of the response meanwhile.
+                // Never set the FIFO flag, because the broker enforces the order itself. With the flag, a client would
+                // retry a failed message locally and block the other messages that it has received.
                 .setFifo(false)
                 .setReceiveBatchSize(
                         LargeReceivePolicy.isOfferedTo(client)

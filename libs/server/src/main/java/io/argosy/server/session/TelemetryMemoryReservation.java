@@ -3,7 +3,10 @@ package io.argosy.server.session;
 import io.argosy.server.listener.ByteBudget;
 import java.util.stream.Stream;
 
-/** Charges one Telemetry stream, and the topic names that it keeps, to its caller's share of the session memory. */
+/**
+ * Accounts for the memory of one Telemetry stream and of the topic names that it keeps. The memory counts against the
+ * caller's part of the server-wide limit for client sessions.
+ */
 final class TelemetryMemoryReservation {
 
     static final String EXHAUSTED = "this caller has used up its share of the server's session memory: close clients,"
@@ -12,7 +15,10 @@ final class TelemetryMemoryReservation {
     private static final int STREAM_BYTES = 1 << 10;
     private static final int NAME_OVERHEAD_BYTES = 64;
 
-    /** A stream up to this size is accepted even if other callers have filled the pool. */
+    /**
+     * A stream that needs at most this much memory is accepted even if other callers have used up the server-wide
+     * limit.
+     */
     private static final int ORDINARY_BYTES_MAX = 8 << 10;
 
     private final ByteBudget share;
@@ -25,7 +31,10 @@ final class TelemetryMemoryReservation {
         this.share = share;
     }
 
-    /** Raises the charge to the size of a stream with this claim. Returns false if the memory is not available. */
+    /**
+     * Increases the reservation to cover the group and topic names that the client declares. Returns false if the
+     * memory is not available.
+     */
     synchronized boolean reserve(ClientSessionAuthorizer.AccessClaim claim) {
         long bytes = STREAM_BYTES
                 + Stream.concat(claim.reads().stream(), claim.writes().stream())

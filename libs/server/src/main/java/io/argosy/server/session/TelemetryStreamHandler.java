@@ -185,7 +185,10 @@ public final class TelemetryStreamHandler implements ServerCallHandler<ByteStrin
         return Optional.empty();
     }
 
-    /** Authorizes a claim made outside a Telemetry stream. Returns the error to send, if any. */
+    /**
+     * Checks the permissions for a group or topics that a client names outside a Telemetry stream. Returns the error to
+     * send, if any.
+     */
     public Optional<io.argosy.proto.v2.Status> problem(
             ClientHeaders headers, ClientConnection connection, ClientSessionAuthorizer.AccessClaim claim) {
         return gate.problem(headers, connection, claim).or(() -> connectionProblem(headers, connection));
@@ -351,8 +354,8 @@ public final class TelemetryStreamHandler implements ServerCallHandler<ByteStrin
         /** Whether the settings response has been resent already. The client waits for it only once. */
         private boolean resent;
         /**
-         * The stream's memory reservation. Empty for a stream on probation, and for a remoting client, whose heartbeats
-         * are charged instead.
+         * The stream's memory reservation. Empty for an unauthenticated stream, which has a time limit instead, and for
+         * a remoting client, whose heartbeats are charged instead.
          */
         private volatile Optional<TelemetryMemoryReservation> memory = Optional.empty();
 
@@ -421,8 +424,8 @@ public final class TelemetryStreamHandler implements ServerCallHandler<ByteStrin
         private void gone() {
             open.remove(this);
             memory.ifPresent(TelemetryMemoryReservation::release);
-            claim = Optional.empty(); // Release the claim, because a timer can keep this stream reachable for another
-            // 30 s.
+            // Release the declared names, because a timer can keep this stream reachable for another 30 s.
+            claim = Optional.empty();
             registerAs("");
         }
 
@@ -521,7 +524,8 @@ public final class TelemetryStreamHandler implements ServerCallHandler<ByteStrin
             String client = key(headers);
             refused.forget(client);
             boolean late = departed.remove(client);
-            // endRenamed() may have skipped this stream if it ran before the claim was set.
+            // Check for a namespace change again, because endRenamed() skips a stream whose declared topics are not set
+            // yet.
             boolean renamed = isRenamed();
             if (!late && !renamed) {
                 sightings.seen(
@@ -554,16 +558,16 @@ public final class TelemetryStreamHandler implements ServerCallHandler<ByteStrin
             claim = Optional.empty();
             registerAs("");
             if (headers.node()) {
-                // This status fails the client's startup. If the stream were closed, the client would reopen it
-                // forever, even after shutdown.
+                // This status fails the Node.js client's startup. Leave the stream open, because that client would
+                // reopen a closed stream forever, even after shutdown.
                 write(TelemetryCommand.newBuilder().setStatus(why).build());
             } else if (type != ClientType.PUSH_CONSUMER || headers.python()) {
-                // The client's next call returns the error. A Python client would otherwise wait for its settings
-                // forever.
+                // Send the normal settings response; the client gets the error from its next call. Without that
+                // response, a Python client would wait for its settings forever.
                 write(answered);
             } else {
-                // A push consumer's application makes no calls. The client retries its startup and gets the error from
-                // the route lookup.
+                // An application makes no calls on a push consumer, so the error must reach it during startup. Close
+                // the stream: the client then retries its startup and gets the error from the route lookup.
                 refused.add(key(headers), why, () -> {
                     write(TelemetryCommand.newBuilder().setStatus(why).build());
                     // RocketMQ gRPC clients log the gRPC status, but not the status in the command.
