@@ -14,16 +14,16 @@ public interface BatchPublisher {
     interface Writer {
 
         /**
-         * Publishes one batch, or holds it back until {@link #flush}.
+         * Publishes one batch. A small batch may be buffered until {@link #flush}, so that it can share a log entry.
          *
-         * @param bytes contain the batch. The broker writes the time and the topic ID into the batch's header; the
-         *     caller must not change the batch afterwards.
-         * @param completion receives the queue offset of the first message, or its ticket if the batch contains delayed
-         *     or half messages
+         * @param bytes the array that contains the batch. The broker writes the time and the topic ID into the batch's
+         *     header; the caller must not change the batch afterwards.
+         * @param completion receives the queue offset of the first message. Delayed and half messages have no offset
+         *     yet, so for them it receives the first message's ticket (the ID of a pending message).
          */
         void publish(byte[] bytes, int batchAt, int batchBytes, Completion<Long> completion);
 
-        /** Publishes the batches that were held back. Must be called after the last batch. */
+        /** Publishes the buffered batches. Must be called after the last batch. */
         void flush();
     }
 }

@@ -30,7 +30,10 @@ public interface BatchReads {
 
         int topicId();
 
-        /** Looks up at most {@code runsMax} message runs, starting at the offset. */
+        /**
+         * Looks up which log entries hold the messages from the read offset on. Returns at most {@code runsMax} runs; a
+         * run is a range of consecutive messages in one log entry.
+         */
         Lookup locate(int runsMax);
 
         /** Returns the error for a located entry that could not be read from this replica's log. */
@@ -44,11 +47,12 @@ public interface BatchReads {
     }
 
     /**
-     * The runs at an offset. If there are neither runs nor an error, the offset is at the end of the queue.
+     * The result of a lookup. If there are neither runs nor an error, the offset is at the end of the queue.
      *
-     * @param error {@code OFFSET_NOT_FOUND} if the offset is out of range, {@code PRECONDITION_FAILED} if it belongs to a
-     *     deleted topic of the same name, {@code HA_NOT_AVAILABLE} if only another replica may have the entry
-     * @param nextOffset where the client continues if there are no runs
+     * @param runs the messages found, as ranges that each lie in one log entry
+     * @param error {@code OFFSET_NOT_FOUND} if the offset is out of range, {@code PRECONDITION_FAILED} if it belongs to
+     *     a deleted topic of the same name, {@code HA_NOT_AVAILABLE} if only another replica may have the entry
+     * @param nextOffset the offset at which the client continues if there are no runs
      */
     record Lookup(List<MessageRun> runs, Optional<BrokerError> error, long nextOffset, Bounds bounds) {}
 

@@ -33,7 +33,7 @@ public record CallContext(
         this(clientId, AuthenticationResult.NONE, "", language, clientVersion, namespace, userAgent, deadlineNanos, 0);
     }
 
-    /** Returns whether the contexts differ at most in their times. */
+    /** Returns whether both contexts describe the same caller, ignoring the deadline and the waiting time. */
     public boolean hasCallerOf(CallContext other) {
         return clientId.equals(other.clientId)
                 && identity.equals(other.identity)

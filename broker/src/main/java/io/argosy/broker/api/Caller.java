@@ -12,12 +12,15 @@ public interface Caller {
     /** Returns the user that the client authenticated as. */
     AuthenticationResult identity();
 
-    /** Returns a key that is unique across users, who may report the same client ID. */
+    /**
+     * Returns a key that identifies the client uniquely. The client ID alone is not enough, because clients of
+     * different users may report the same ID.
+     */
     default String client() {
         return ClientKey.of(identity(), clientId());
     }
 
-    /** Returns the client's name for the topic with this full name. */
+    /** Converts a topic's full name, which includes the namespace, to the name that this client uses. */
     default String ownName(String topic) {
         return topic;
     }

@@ -10,8 +10,9 @@ import java.util.List;
 public interface GroupMembers {
 
     /**
-     * Returns the members of a group when they differ from the list that the caller knows, or when the wait ends. A
-     * consumer is a member while such a request of it is pending, and for a few seconds afterwards.
+     * Long-polls the member list of a group. Completes when the list differs from the one that the caller knows, or on
+     * timeout. The request also acts as a heartbeat: a consumer is a member while its request is pending, and for a few
+     * seconds afterwards.
      */
     void watch(CallContext context, WatchRequest request, Completion<WatchResult> completion);
 

@@ -11,15 +11,15 @@ public interface Offsets {
     /** Returns the offset at which the consumer group continues. Rejects with {@code OFFSET_NOT_FOUND} if it has none. */
     void committed(CallContext context, GroupQueue queue, Completion<Long> completion);
 
-    /** Returns the offset of a position in the queue. */
+    /** Looks up the offset of the queue's beginning, of its end, or of a timestamp. */
     void find(CallContext context, OffsetQuery query, Completion<Long> completion);
 
     /**
-     * The queue of one consumer group's offset.
+     * The consumer group and queue whose offset is committed or looked up.
      *
      * @param group the full name of the consumer group
-     * @param remoting whether the caller is a RocketMQ remoting consumer, for which commits and acknowledgements move
-     *     the same offset
+     * @param remoting whether the caller is a RocketMQ remoting consumer. For such a consumer, committed offsets and
+     *     acknowledgements are treated as one position.
      */
     record GroupQueue(String group, QueueName queue, boolean remoting) {}
 

@@ -13,7 +13,10 @@ public interface Publisher {
     /** Stores the messages of one topic. Each message succeeds or fails separately, unless the request is malformed. */
     void send(CallContext context, SendRequest request, Completion<SendResult> completion);
 
-    /** Determines when the queue ID inside a message is used. Otherwise the broker picks a queue round-robin. */
+    /**
+     * Determines whether the broker uses the queue ID that the producer set in a message. If it does not, the broker
+     * picks a queue round-robin.
+     */
     enum QueueSelection {
         PRODUCER,
         /** Uses the producer's queue ID unless it is 0. Some producers send 0 when they have not chosen a queue. */

@@ -12,8 +12,8 @@ import java.util.Base64;
 import java.util.Optional;
 
 /**
- * The contents of a recall handle or a transaction ID, by which a client names a delayed or half message.
- * {@link RecallHandles} defines the text form.
+ * The decoded form of a recall handle or a transaction ID. A client uses a recall handle to cancel a delayed message,
+ * and a transaction ID to commit or roll back a half message. {@link RecallHandles} defines the text form.
  *
  * @param dueMillis the delivery time; 0 for a half message
  */
@@ -27,7 +27,10 @@ public record RecallHandle(String brokerGroup, int topicId, long dueMillis, long
         return RecallHandles.text(brokerGroup, topicId, dueMillis, ticket, messageId);
     }
 
-    /** Explains why a delayed message is no longer pending. The broker remembers a recall for one day. */
+    /**
+     * Returns a text for the client that explains why a delayed message no longer awaits delivery. The broker remembers
+     * for one day that a message was recalled.
+     */
     public String fate(long nowMillis) {
         String due = "it was due at " + Instant.ofEpochMilli(dueMillis);
         return nowMillis < dueMillis + PendingMessage.WITHDRAWN_REMEMBERED_MILLIS

@@ -27,11 +27,15 @@ public interface Transactions {
     /** The decision about a half message that was sent with {@link Publisher}. */
     record TransactionEnd(String transactionId, Resolution resolution) {}
 
-    /** The decision about half messages with consecutive tickets, which were sent with {@link BatchPublisher}. */
+    /**
+     * The decision to commit or roll back a range of half messages that were sent with {@link BatchPublisher}. The
+     * range is given in tickets, the consecutive IDs that the broker assigned to the half messages.
+     */
     record TicketRange(int topicId, long firstTicket, int count, boolean commit) {}
 
     /**
-     * The transactions to end, named either by ID or by ticket.
+     * The transactions to end. They are named either by transaction ID or by ticket (the ID of a half message that was
+     * sent in a batch).
      *
      * @param brokerGroup the broker group that issued the tickets
      */
@@ -42,7 +46,7 @@ public interface Transactions {
     interface StatusCheckEncoder {
 
         /**
-         * Returns the bytes that the replica with the producer's connection needs to send the status check.
+         * Encodes a status check, for sending by the replica to which the producer is connected.
          *
          * @param halfMessage the message as a consumer would receive it
          * @throws IOException if the message cannot be parsed

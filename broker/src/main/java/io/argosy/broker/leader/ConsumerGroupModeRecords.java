@@ -14,9 +14,11 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * The two consumer records of a consumer group: whether it broadcasts, and the term since which it has had pull or
- * remoting consumers connected. See docs/adr/0035. Valid on the leader; thread-safe. No lock is held while a record
- * changes, because that may propose. A record uses the share of the user whose consumer caused it.
+ * Replicates two facts about each consumer group, so that the next leader knows them: whether the group broadcasts, and
+ * since which Raft term it has had pull or remoting consumers connected. See docs/adr/0035.
+ *
+ * <p>The records are stored in a bounded table, and each counts against the user whose consumer caused it. Valid on the
+ * leader; thread-safe. No lock is held while a record changes, because the change may propose a log entry.
  */
 final class ConsumerGroupModeRecords {
 
@@ -29,7 +31,9 @@ final class ConsumerGroupModeRecords {
     // Guarded by this.
     private Term term = new Term(0, 0);
 
-    /** The groups that may be recorded as connected. */
+    /**
+     * The groups that may have a record of connected consumers, which must be removed once those consumers are gone.
+     */
     private final Set<String> watched = new HashSet<>();
 
     ConsumerGroupModeRecords(
@@ -69,9 +73,10 @@ final class ConsumerGroupModeRecords {
     }
 
     /**
-     * Records that exactly these groups have pull or remoting consumers, as far as this leader knows.
+     * Records that the given groups have pull or remoting consumers, and that this leader knows of none in other
+     * groups.
      *
-     * @param usersByGroup the user of one such consumer of each group
+     * @param usersByGroup for each group, the user of one of those consumers
      */
     void onlyConnected(Map<String, String> usersByGroup) {
         usersByGroup.forEach((group, user) -> connected(user, group));
@@ -91,7 +96,10 @@ final class ConsumerGroupModeRecords {
         }
     }
 
-    /** Returns how much longer consumers that were connected to an earlier leader may be unknown to this one. */
+    /**
+     * Returns the time that the group's consumers still have to reconnect after a leader change. Until then, this
+     * leader may not know all of them. Empty if no reconnection is expected.
+     */
     Optional<Duration> reconnectTimeLeft(String group) {
         Term now = term();
         long since = recorder.get(connectedKey(group));

@@ -156,7 +156,7 @@ public final class LeaderLayer {
         leadership = new LeadershipTracker(parts.self);
         state.machine().onRoleChange(leadership::roleChanged);
         state.machine().onApplied(leadership::applied);
-        // Messages in entries below the trim point can still be read.
+        // Messages are read from the log, so all entries after the last trimmed one are still needed.
         state.machine().readsFrom(() -> state.queues().trimIndex() + 1);
         clients = new ClientRegistry(
                 parts.self.value(), parts.nanoClock, parts.memory.of(LeaderMemoryBudget.Use.SUBSCRIPTIONS));
@@ -436,7 +436,7 @@ public final class LeaderLayer {
     public GroupMembers members() {
         return (context, request, completion) -> {
             String group = request.group();
-            // Members checks the permissions, and throws if one is missing.
+            // The call checks the caller's permissions, and throws if one is missing.
             members.watch(
                     context,
                     request,

@@ -38,7 +38,12 @@ public final class OffsetCommandValidator {
         BROADCAST
     }
 
-    /** @param sequence identifies the latest admission if several users have used the same group and client ID */
+    /**
+     * The type that a remoting consumer declared when it joined its group.
+     *
+     * @param sequence increases with each join, so that the latest one wins if several users have used the same group
+     *     and client ID
+     */
     private record Admission(Kind kind, long sequence) {}
 
     private final ClientRegistry clients;
@@ -72,7 +77,10 @@ public final class OffsetCommandValidator {
         recorded.connected(user, group);
     }
 
-    /** Updates the records of the consumer groups from the clients that are connected now. */
+    /**
+     * Updates the replicated records of which consumer groups broadcast or have connected consumers, based on the
+     * clients that are connected now.
+     */
     void record() {
         Set<String> remotingGroups = remoting.names();
         Map<String, String> byOffset =
@@ -87,7 +95,10 @@ public final class OffsetCommandValidator {
                 });
     }
 
-    /** Returns whether the group's most recent consumer broadcasts. Nothing else may be stored of such a group. */
+    /**
+     * Returns whether the group's most recent consumer uses broadcast mode. This flag may be all that the broker stores
+     * about such a group.
+     */
     public boolean isRecordedAsBroadcast(String group) {
         return recorded.broadcasts(group);
     }
@@ -100,13 +111,19 @@ public final class OffsetCommandValidator {
         recorded.forget(group);
     }
 
-    /** Returns whether the group has neither consumers nor offsets in the topic, so that it may be a broadcast group. */
+    /**
+     * Returns whether the group has no connected consumers and no offsets in the topic. Such a group may be a broadcast
+     * group, because broadcast consumers store no offsets on the broker.
+     */
     public boolean areUnknown(String group, TopicView topic) {
         return !applied.hasProgress(group, topic.topicId())
                 && clients.clientsOf(group).isEmpty();
     }
 
-    /** Returns why the group may have running consumers that this leader does not know; empty if it knows all. */
+    /**
+     * Returns an explanation if the leader has just changed and the group's consumers may still be reconnecting; empty
+     * if this leader knows all of them.
+     */
     public Optional<String> failoverProblem(String group) {
         return recorded.reconnectTimeLeft(group)
                 .map(left -> "the leader has just changed, and pull or RocketMQ remoting consumers of group " + group
@@ -166,7 +183,12 @@ public final class OffsetCommandValidator {
                 + " 'argosy group delete " + group + "'";
     }
 
-    /** @param includeUndeclared also consumers that assign queues themselves and may not report their topics */
+    /**
+     * Returns the group's connected consumers that read the topic by offset.
+     *
+     * @param includeUndeclared whether to include consumers that assign queues themselves, and thus may not report
+     *     their topics
+     */
     private Set<String> connected(String group, TopicView topic, boolean includeUndeclared) {
         return clients.pulling(topic.name(), any -> includeUndeclared)
                 .getOrDefault(group, Collections.emptySortedSet());

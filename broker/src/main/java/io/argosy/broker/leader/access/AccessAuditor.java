@@ -15,8 +15,8 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * Emits the audit events that are not changes: message reads, denied requests and failed logins. Events are
- * deduplicated for an hour and rate-limited, because they are stored in the replicated log. Callable from any thread.
+ * Emits the audit events for message reads, denied requests and failed logins. Events are deduplicated for an hour and
+ * rate-limited, because they are stored in the replicated log. Callable from any thread.
  */
 public final class AccessAuditor {
 
@@ -36,7 +36,10 @@ public final class AccessAuditor {
 
     private record EventKey(String who, String what) {}
 
-    /** The result that means the hourly limit was just reached, which is itself recorded as an event. */
+    /**
+     * The return value that signals that the hourly event limit was just reached. Reaching the limit is itself recorded
+     * as an audit event.
+     */
     private static final int FULL = -1;
 
     /** The recent events of one kind, with their times and a count per caller. */

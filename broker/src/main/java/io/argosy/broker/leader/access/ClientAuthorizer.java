@@ -175,7 +175,8 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
     }
 
     /**
-     * Returns the error for a remote client without a user. Verifies the signature only if the result depends on it.
+     * Returns an error if a remote client must be rejected because it has no user. The signature is verified only if
+     * the result depends on it.
      */
     private Optional<BrokerError> keptOut(
             ClientHeaders headers, Function<ClientHeaders, AuthenticationResult> identity) {
@@ -186,7 +187,8 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
     public AuthenticationResult identify(String accessKey, ByteString signed, String signature, boolean operator) {
         AccessTable now = table;
         AuthenticationResult identity = now.identify(accessKey, signed.toByteArray(), signature);
-        // Until access control is enforced, a wrong key must not break an application.
+        // While access control is off or log-only, a client with a wrong key is treated as anonymous, so that its
+        // application keeps working.
         return identity.isKnown() || operator || !(now.isOff() || now.isLogOnly())
                 ? identity
                 : AuthenticationResult.NONE;
@@ -198,8 +200,9 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
     }
 
     /**
-     * Identifies the client, also accepting the remoting signature that a name server relays. That signature has no
-     * timestamp, so use this only for a route lookup, or for a request that is compared with the signed bytes.
+     * Identifies the client, and also accepts a remoting signature that a name server has relayed. Such a signature has
+     * no timestamp and could be replayed. Use this method only for a route lookup, or if the request is checked against
+     * the signed bytes.
      */
     public AuthenticationResult identifyRelayed(ClientHeaders headers) {
         return RemotingSignature.of(headers)
@@ -371,8 +374,8 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
     }
 
     /**
-     * Returns the error for a client that cannot have any permission, or empty otherwise. Call this before keeping any
-     * state for the client.
+     * Returns an error if the client's identity rules out every permission, and empty otherwise. Call this before
+     * keeping any state for the client.
      */
     public Optional<BrokerError> identityError(AuthenticationResult identity) {
         if (identity.isRemoteDenied()) {

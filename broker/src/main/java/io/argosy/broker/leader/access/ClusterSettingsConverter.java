@@ -16,7 +16,10 @@ public final class ClusterSettingsConverter {
 
     private ClusterSettingsConverter() {}
 
-    /** Returns whether the stamp has a valid cluster ID, era, version and home group. */
+    /**
+     * Returns whether the version stamp of the cluster settings is valid: its cluster ID, era (epoch), version number
+     * and home group (the broker group that accepts changes).
+     */
     public static boolean isValid(SettingsStamp stamp) {
         return stamp.getClusterId().size() == CLUSTER_BYTES
                 && stamp.getEra() > 0
@@ -24,7 +27,10 @@ public final class ClusterSettingsConverter {
                 && !stamp.getHome().isEmpty();
     }
 
-    /** Converts the stamp without validating it. An empty stamp is older than every valid one. */
+    /**
+     * Converts the version stamp of the cluster settings without validating it. An empty stamp counts as older than
+     * every valid one.
+     */
     public static SettingsVersion version(SettingsStamp stamp) {
         ByteBuffer cluster = ByteBuffer.allocate(CLUSTER_BYTES);
         if (stamp.getClusterId().size() == CLUSTER_BYTES) {

@@ -25,7 +25,10 @@ public final class MissingPermissionTracker {
 
     private static final Logger log = LoggerFactory.getLogger(MissingPermissionTracker.class);
 
-    /** The maximum number of recorded permissions. An operator must grant these before more are recorded. */
+    /**
+     * The maximum number of missing permissions that are recorded. At the limit, new ones are recorded only after an
+     * operator has granted some.
+     */
     static final int MAX = 2_000;
 
     /**

@@ -20,7 +20,8 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * Extends the leases of consumed messages until an atomic send acknowledges them in the same log entry as its output.
+ * Extends the leases of the consumed messages that an atomic send will acknowledge, so that they stay valid until its
+ * log entry is applied. An atomic send publishes and acknowledges messages in one step.
  */
 record AtomicSendLeaseExtender(ConsumeService consuming) implements AtomicAckClaimer {
 
@@ -105,7 +106,7 @@ record AtomicSendLeaseExtender(ConsumeService consuming) implements AtomicAckCla
                         input.handle.offset(),
                         input.handle.nonce()))
                 .toList();
-        // The entry refers to these leases, so they must be committed before it.
+        // The log entry of the atomic send refers to these leases, so the leases must be committed first.
         consuming.proposer().onCommit(outcome -> {
             if (outcome.isDone()) {
                 answer.accept(new Claim.Held(leases, () -> settled(held)));

@@ -134,12 +134,12 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
 
     private final ConsumerGroupPolicies policies;
     private final LeaseContext leases;
-    /** Whether a consumer has requested messages. Only then is the event loop notified of new messages. */
+    /** Whether any consumer has requested messages yet. Until then, the event loop is not notified of new messages. */
     private volatile boolean consumed;
 
     /**
-     * Tests whether remoting consumers of a group read a topic. The group's other consumers then receive nothing from
-     * it.
+     * Tests whether remoting consumers of a group read a topic. While they do, the group's other consumers receive
+     * nothing from that topic.
      */
     private volatile BiPredicate<String, String> readElsewhere = (group, topic) -> false;
 
@@ -151,8 +151,8 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
     private final ByteBudget parkingSlots;
 
     /**
-     * Returns the name under which leases record a client. Below the required feature level, this is the bare client
-     * ID.
+     * Returns the name that identifies a client in its leases. It includes the user if the feature level allows that,
+     * and is otherwise just the client ID.
      */
     String holder(Caller caller) {
         return parts.usersNamed().getAsBoolean() ? caller.client() : caller.clientId();
@@ -240,8 +240,8 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
     }
 
     /**
-     * Skips time for an application's test. Leases expire accordingly, whereas an ordinary clock jump would shift them.
-     * Thread-safe.
+     * Advances the time for an application's test, and lets leases expire accordingly. An ordinary clock jump would
+     * instead preserve their remaining duration. Thread-safe.
      *
      * @param moveClock advances the clock; runs on the event loop, so that the clock and the leases change atomically
      */
@@ -254,7 +254,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
                 loop::execute);
     }
 
-    /** @param places returns the locations of a topic in other broker groups */
+    /** Sets the lookup of a topic's queues in other broker groups. */
     public void setRemotePlacements(Function<String, List<TopicQueues>> places) {
         elsewhere = places;
     }
@@ -285,9 +285,9 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
     }
 
     /**
-     * Fixes the start offsets in these topics now, if the group starts at the latest message and has no offsets yet. A
-     * simple consumer polls broker groups in turn, and would otherwise miss messages that arrive here before its first
-     * poll. Thread-safe.
+     * Stores the group's start offsets in these topics now, if the group starts at the latest message and has no
+     * offsets yet. A simple consumer polls one broker group after another. Without this, it would miss messages that
+     * arrive before it first polls this broker group. Thread-safe.
      */
     public void fixStartOffsets(String group, Set<String> topics) {
         if (!policies.startsAtLatest(group)) {
@@ -385,7 +385,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
         return new OffsetService(this);
     }
 
-    /** Returns the service that reserves input messages for an atomic send that also acknowledges them. */
+    /** Returns the service that reserves the consumed messages that an atomic send will acknowledge. */
     public AtomicAckClaimer inputs() {
         AtomicSendLeaseExtender claims = new AtomicSendLeaseExtender(this);
         return (inputs, context, answer) -> {
@@ -428,7 +428,11 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
                 answer);
     }
 
-    /** @param command builds, from a new nonce, the command that deletes or replaces the group with this name */
+    /**
+     * Deletes or replaces the consumer group with this name.
+     *
+     * @param command builds the log command from a new receipt handle nonce
+     */
     private void replaceGroup(String group, LongFunction<Command> command, Consumer<Outcome<?>> answer) {
         asLeader(answer, () -> {
             if (term.isWaitedFor(group)) {
@@ -508,7 +512,8 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
             proposer.onCommit(outcome -> {
                 if (!outcome.isDone()) {
                     term.resume(key);
-                    // The seek has not been proposed, so it cannot take effect later.
+                    // The seek was never proposed, so do not report the busy outcome, which would suggest that it can
+                    // still take effect.
                     answer.accept(outcome.isBusy() ? new Outcome.Unknown<>() : outcome);
                 } else if (term.isSuspended(key)) {
                     proposeSeek(key, move, offsets, answer);
@@ -526,7 +531,8 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
             Map<Integer, Long> offsets,
             Consumer<Outcome<?>> answer) {
         long handlesFrom = term.nextNonce();
-        // Older broker versions would treat a stale lease as valid.
+        // In-flight messages keep their leases across a seek only from this feature level on, because older broker
+        // versions would treat such stale leases as valid.
         boolean inOrder = policies.filtersAreKept()
                 && parts.topics().topic(key.topicId()).filter(TopicView::isFifo).isPresent();
         Map<Integer, QueueProgress> before = parts.applied().copyOf(key.group(), key.topicId());
@@ -590,7 +596,10 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
         RetentionDeadLetterJob.begin(deadLetters, deleted, full, then);
     }
 
-    /** Lists the group's filters that still apply although no consumer uses them, with their backlog. Thread-safe. */
+    /**
+     * Lists the group's retained filters with their backlog. A filter is retained for a while after its last consumer
+     * has left, so that its messages are not skipped. Thread-safe.
+     */
     public void absentFilters(String group, Consumer<List<AbsentFilterBacklog>> answer) {
         FilterBacklogCounter.count(leases, group, answer);
     }
@@ -618,7 +627,8 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
                         command,
                         Object.class,
                         outcome -> loop.execute(() -> {
-                            // Consumers that arrived in the meantime have loaded the old group's offsets.
+                            // Discard the in-memory state again, because consumers that arrived during the proposal
+                            // have loaded the old group's offsets.
                             term.groupDeleted(group);
                             answer.accept(outcome);
                         }));
@@ -632,7 +642,8 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
     /** Notifies waiting consumers that a queue has new messages. Called on the applier thread. */
     void advanced(int topicId, int queueId, long maxOffset) {
         if (!consumed) {
-            return; // Typical for followers, where waking the loop for each batch would cost more than applying it.
+            return; // Followers usually return here. Waking the event loop for each batch would cost them more than
+                    // applying the batch.
         }
         loop.execute(() -> {
             term.advanced(topicId, queueId, maxOffset);
@@ -676,8 +687,8 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
     }
 
     /**
-     * Returns the group's backoff in the topic; empty unless this replica is the leader and all messages fail.
-     * Thread-safe.
+     * Returns the group's backoff status in the topic. A group backs off while its consumers fail on every message.
+     * Empty if it is not backing off, or if this replica is not the leader. Thread-safe.
      */
     public Optional<FailureBackoff.BackoffStatus> backoff(String group, int topicId) {
         return term.backoff(new LeaderSubscriptions.GroupTopicKey(group, topicId));
@@ -716,12 +727,15 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
         return term;
     }
 
-    /** Returns the caller's share of the slots for long-polling requests. */
+    /** Returns the counter that limits how many long-polling requests the caller's user may have waiting. */
     ByteBudget parkingSlots(Caller caller) {
         return parkingSlots.of(caller.identity().user());
     }
 
-    /** Creates the memory reservation for one response, within the caller's share. */
+    /**
+     * Creates the memory reservation for one response. It counts against the response memory that the caller's user may
+     * use.
+     */
     ResponseMemory responseMemory(Caller caller) {
         return new ResponseMemory(parts.responseBytes().of(caller.identity().user()));
     }
@@ -746,8 +760,8 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
     }
 
     /**
-     * Runs periodic maintenance. It also releases the leases of clients that left before this replica became the
-     * leader, since their departure was never reported here.
+     * Runs periodic maintenance. This includes releasing the leases of clients that left before this replica became the
+     * leader, because this replica was never notified of their departure.
      */
     private void sweep() {
         Set<String> clients = new TreeSet<>();

@@ -46,7 +46,8 @@ final class ConsumeValidator {
 
     static long invisibleMillis(Duration asked, long min) {
         long millis = asked.toMillis();
-        // Applications match on the first words of these errors, which RocketMQ's server also uses.
+        // Keep the first words of these error texts. They are the same as in RocketMQ's server, and applications match
+        // on them.
         if (millis < min) {
             throw new BrokerError(
                     ErrorCode.ILLEGAL_INVISIBLE_TIME,

@@ -19,9 +19,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Expires consumer groups that have had no client and no offset change for the expiry period. Full topics no longer
- * retain messages for an expired group. The group is deleted once a returning consumer could not notice the difference:
- * it has no operator settings, and no message that it received is still stored.
+ * Expires consumer groups that have had no client and no offset change for the expiry period. Once a group has expired,
+ * its unread messages no longer prevent a full log from being trimmed.
+ *
+ * <p>An expired group is deleted only if a returning consumer could not notice: the group must have no operator
+ * settings, and all messages that it received must be deleted already.
  *
  * <p>Each replica measures inactivity from its own start, so a leader change does not restart the period. Only one
  * thread may call {@link #check}.
@@ -89,7 +91,8 @@ public final class ConsumerGroupExpiry {
         checkedNanos = now;
         // A new leader learns about the clients of other replicas within the grace period.
         boolean knowsClients = now - notActiveNanos >= ClientRegistry.GRACE.toNanos();
-        // Redrive groups record which dead-letter messages were redriven, so they never expire.
+        // The internal redrive groups never expire, because their offsets record which dead-letter messages were
+        // already redriven.
         List<String> names = groups.groups().stream()
                 .filter(name -> !name.startsWith(ResourceNames.REDRIVE_PREFIX))
                 .toList();
@@ -116,7 +119,7 @@ public final class ConsumerGroupExpiry {
         }
         if (!groups.settings(group).hasEffect(clock.millis()) && !groups.consumedRetained(group)) {
             log.info("removing an inactive consumer group that has no retained messages left group={}", group);
-            // If a consumer arrives now and prevents the deletion, the period restarts.
+            // Restart the inactivity period, in case a consumer arrives now and prevents the deletion.
             used.remove(group);
             deletion.accept(group);
         }

@@ -16,9 +16,10 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 
 /**
- * The leader's view of the {@link ConsumerRecords}. A change is visible at once and is replicated in the background,
- * with one proposal in flight. Below the feature level, changes stay in memory and end with the term. Thread-safe:
- * network threads and workers hold the lock for one lookup.
+ * Replicates the facts about pull and remoting consumers that the next leader needs ({@link ConsumerRecords}). A change
+ * is visible on this leader immediately, and is replicated in the background with one proposal in flight. If the
+ * feature level does not support these records, changes stay in memory until the term ends. Thread-safe: network
+ * threads and workers hold the lock for one lookup.
  */
 public final class ConsumerRecordReplicator {
 
@@ -75,7 +76,10 @@ public final class ConsumerRecordReplicator {
         put("", digest, 0);
     }
 
-    /** Sets a record, which then uses this user's share of the table. Has no effect on a follower. */
+    /**
+     * Sets a record. It counts against this user when the table is full and must evict records. Has no effect on a
+     * follower.
+     */
     public void put(String user, UUID digest, long value) {
         synchronized (this) {
             if (get(digest) == value || !leadership.view().self()) {
@@ -118,7 +122,10 @@ public final class ConsumerRecordReplicator {
         });
     }
 
-    /** Drops the older half of the changes of the user who has the most. Dropping many at once amortizes the search. */
+    /**
+     * Frees space by dropping the older half of the pending changes of the user who has the most. Dropping many at a
+     * time amortizes the cost of finding that user.
+     */
     private void dropOldChangesOfBusiestUser() {
         List<RecordConsumers.Change> changes = Collections.max(
                 pending.values().stream()

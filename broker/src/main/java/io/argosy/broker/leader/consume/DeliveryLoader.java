@@ -36,12 +36,15 @@ final class DeliveryLoader {
         this.memory = memory;
     }
 
-    /** Returns the loaded messages of the slice with this index, starting at its first message. */
+    /**
+     * Returns the messages that were loaded for one leased offset range (slice) of the batch, starting at the range's
+     * first offset.
+     */
     List<StoredMessage> messages(int slice) {
         return slice < loaded.size() ? loaded.get(slice) : List.of();
     }
 
-    /** The loaded messages of all slices. */
+    /** Returns all loaded messages. */
     Stream<StoredMessage> all() {
         return loaded.stream().flatMap(List::stream);
     }
@@ -51,7 +54,7 @@ final class DeliveryLoader {
         return foundNoMemory;
     }
 
-    /** Loads one slice at a time, so that the size of the response stays bounded. */
+    /** Loads the messages one leased offset range at a time, so that loading can stop when the response is full. */
     CompletableFuture<DeliveryLoader> load() {
         int next = loaded.size();
         if (next == handOut.slices().size() || (bytes >= memory.loadBytesMax() && next > 0)) {

@@ -28,7 +28,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
- * Implements {@link MessageLeases}. A request is validated on the calling thread and decided on the loop, and it
+ * Implements {@link MessageLeases}. A request is validated on the calling thread and executed on the event loop. It
  * completes when its change is committed. {@link ReceiveOperation} handles a receive request.
  */
 record LeaseService(ConsumeService consuming, MissingTopicWaiters absentTopics) implements MessageLeases {
@@ -121,9 +121,9 @@ record LeaseService(ConsumeService consuming, MissingTopicWaiters absentTopics) 
     }
 
     /**
-     * Completes an acknowledgement or a renewal. Invalid handles also require a leadership confirmation, because they
-     * may result from a change that is never replicated. The consumer then drops the message, so a deposed leader must
-     * not report them.
+     * Completes an acknowledgement or a renewal. If a receipt handle was invalid, the leadership is confirmed first. A
+     * deposed leader may consider a handle invalid because of a change that is never replicated, and the consumer would
+     * then wrongly drop the message.
      */
     private void complete(BitSet invalid, Completion<BitSet> completion) {
         Runnable respond = () -> completion.complete(invalid);
@@ -184,8 +184,9 @@ record LeaseService(ConsumeService consuming, MissingTopicWaiters absentTopics) 
     }
 
     /**
-     * Rejects an invalid receipt handle. The client then drops the message, so the error must hold under every leader:
-     * an earlier try of this request may have used the handle in a change that is not committed yet.
+     * Rejects an invalid receipt handle once the pending changes are committed. The client drops the message on this
+     * error, so the handle must be invalid under any future leader too. It may be invalid only because of an
+     * uncommitted change by an earlier try of this request.
      */
     private void rejectHandle(PendingRequest completion) {
         Runnable reject =
@@ -193,7 +194,10 @@ record LeaseService(ConsumeService consuming, MissingTopicWaiters absentTopics) 
         onceStored(() -> onceConfirmed(reject, completion), completion);
     }
 
-    /** Waits for the log. The request must be idempotent, because an unknown outcome is retried at the next leader. */
+    /**
+     * Responds once the pending changes are committed. The request must be idempotent, because it is retried at the
+     * next leader if the outcome is unknown.
+     */
     private void onceStored(Runnable answer, PendingRequest completion) {
         consuming.proposer().onCommit(outcome -> {
             if (outcome.isDone()) {
@@ -206,7 +210,9 @@ record LeaseService(ConsumeService consuming, MissingTopicWaiters absentTopics) 
         });
     }
 
-    /** Waits for a quorum round, because a newer leader may have issued the handle. */
+    /**
+     * Responds once a quorum has confirmed the leadership, because a newer leader may have issued the receipt handle.
+     */
     private void onceConfirmed(Runnable answer, PendingRequest completion) {
         CompletableFuture<Void> unused = consuming.term().confirmation().whenComplete((done, failure) -> {
             if (failure == null) {
@@ -233,7 +239,8 @@ record LeaseService(ConsumeService consuming, MissingTopicWaiters absentTopics) 
         long invisibleMillis = askedMillis;
         if (handle.autoRenew()) {
             room.subscription.held.nacked(handle);
-            // While the group backs off, trial deliveries replace the retry delays.
+            // The retry delay is skipped after the last attempt. It is also skipped while the group backs off, because
+            // the backoff already limits the delivery rate.
             invisibleMillis = room.backoff.isActive() || room.subscription.held.isLast(handle)
                     ? 0
                     : consuming
@@ -286,7 +293,8 @@ record LeaseService(ConsumeService consuming, MissingTopicWaiters absentTopics) 
         } else if (outcome instanceof Outcome.NotLeader) {
             completion.notLeader();
         } else {
-            // Do not retry at the next leader: it could find the handle replaced by one that no client received.
+            // Fail the request instead of retrying it at the next leader. That leader might find the receipt handle
+            // already replaced by a new one, which no client has received.
             completion.reject(
                     ErrorCode.HA_NOT_AVAILABLE, outcome.isBusy() ? LOG_BUSY : "leadership changed, outcome unknown");
         }

@@ -26,8 +26,8 @@ final class MissingTopicWaiters {
     private static final Logger log = LoggerFactory.getLogger(MissingTopicWaiters.class);
 
     /**
-     * Maximum number of missing topics that are logged, once each. The log is the only place that reveals a mistyped
-     * name.
+     * The maximum number of missing topics that are logged, once each. They are logged because nothing else would
+     * reveal a mistyped topic name.
      */
     private static final int NAMED_MAX = 1000;
 

@@ -11,10 +11,11 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
- * Translates an operator's seek or skip in one queue into the changes to replicate.
+ * Translates an operator's offset reset (seek or skip) in one queue into the changes to replicate.
  *
- * <p>In an ordered topic, consumers may be processing messages at that moment. Those messages keep stale leases, which
- * block their message groups, also under the next leader. Before the new offset, only they remain unacknowledged:
+ * <p>In an ordered topic, consumers may be processing messages during the reset. The leases of those messages are kept
+ * and marked stale, so that they still block their message groups, even after a leader change. All other messages
+ * before the new offset become acknowledged:
  * <pre>
  *                                                         new offset
  * acknowledged  [stale]  acknowledged  [stale]  acknowledged | untouched  [stale]  untouched
@@ -25,10 +26,16 @@ import java.util.TreeMap;
  */
 record OffsetResetPlan(ResetMode move, long offset, long handlesFrom) {
 
-    /** Maximum number of stale leases before the new offset. They must fit in one log entry with the seek. */
+    /**
+     * The maximum number of skipped in-flight messages that keep their leases across an offset reset. Their leases must
+     * fit in one log entry with the reset.
+     */
     static final int SKIPPED_MAX = 8192;
 
-    /** Maximum distance of a stale lease before the new offset. Each offset in between takes one bit in the store. */
+    /**
+     * How far before the new offset an in-flight message may be and still keep its lease across an offset reset. The
+     * limit exists because each offset in between takes one bit in the store.
+     */
     static final long SPAN_MAX = 1 << 26;
 
     /** Returns the change for an unordered topic, or for a queue without in-flight messages. */
@@ -37,10 +44,10 @@ record OffsetResetPlan(ResetMode move, long offset, long handlesFrom) {
     }
 
     /**
-     * Returns the changes for a queue without an offset, which a pull consumer may be the first to read.
+     * Returns the changes that reset a queue in which the group has no offset yet.
      *
-     * @param pulled whether the group pulls other queues of the topic. A queue whose first change is a commit counts
-     *     as read by offset, and its lag then follows the commits.
+     * @param pulled whether the group reads other queues of the topic by offset. If so, the first change is an offset
+     *     commit, so that this queue's lag is also computed from committed offsets.
      */
     List<ProgressChange> firstChanges(boolean pulled) {
         ProgressChange commit = new ProgressChange.PullCommitted(offset);

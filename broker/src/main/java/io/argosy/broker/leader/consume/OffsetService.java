@@ -19,7 +19,7 @@ import io.argosy.wire.name.ResourceNames;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/** Implements {@link Offsets}. A request is validated on the calling thread; commits are ordered on the loop. */
+/** Implements {@link Offsets}. A request is validated on the calling thread; commits are ordered on the event loop. */
 record OffsetService(ConsumeService consuming) implements Offsets {
 
     @Override
@@ -41,7 +41,10 @@ record OffsetService(ConsumeService consuming) implements Offsets {
         consuming.parts().liveness().recordReceived(context.client(), (int) Math.max(0, offset - before));
     }
 
-    /** Replaces a stale commit: the group has read nothing of the new topic, unless it has an offset there. */
+    /**
+     * Handles a commit whose offset belongs to a deleted topic of the same name. Offset 0 is committed instead, unless
+     * the group already has an offset in the new topic.
+     */
     private void startInNewTopic(GroupQueueKey queue, Completion<EmptyResult> completion) {
         if (consuming.parts().applied().copyOf(queue).isPresent()) {
             completion.complete(EmptyResult.DONE);
@@ -50,7 +53,10 @@ record OffsetService(ConsumeService consuming) implements Offsets {
         }
     }
 
-    /** Returns the change for a remoting consumer's commit, which also moves the group's consumers that use leases. */
+    /**
+     * Returns the progress change for a remoting consumer's offset commit. The change also moves the position of the
+     * group's lease-based consumers.
+     */
     private ProgressChange movedTo(GroupQueueKey queue, long offset) {
         Optional<QueueProgress> opened =
                 consuming.parts().applied().copyOf(queue).filter(QueueProgress::opened);
@@ -113,7 +119,8 @@ record OffsetService(ConsumeService consuming) implements Offsets {
         String name = query.queue().topic();
         Optional<TopicView> found = consuming.parts().uses().find(context, Use.SETTLE, name);
         if (found.isEmpty() && ResourceNames.isDlqTopic(name)) {
-            // Routes list a dead-letter queue before its first message creates it.
+            // Report offset 0 instead of an error, because routes list a dead-letter queue before its first message has
+            // created it.
             consuming.afterQuorumRound(completion, () -> completion.complete(0L));
             return;
         }

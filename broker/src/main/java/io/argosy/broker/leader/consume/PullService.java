@@ -33,8 +33,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Implements {@link QueueReads}. A pull reads only applied messages and changes nothing, so it waits for a quorum only if
- * its offset is beyond the end of the queue. Pulls wait on the loop and load messages on the workers.
+ * Implements {@link QueueReads}. A pull reads only applied messages and changes nothing, so it needs a quorum to
+ * confirm the leadership only if its offset is beyond the end of the queue. Pulls wait on the event loop and load
+ * messages on the worker threads.
  */
 final class PullService implements QueueReads {
 
@@ -106,7 +107,10 @@ final class PullService implements QueueReads {
         private final MessageFilter filter;
         private final boolean remoting;
 
-        /** Empty for tools and for lookups of one message, which have no position and ignore a pause. */
+        /**
+         * The client's tracked read position. Empty for tools and for lookups of one message, which have no position
+         * and ignore a pause of the group.
+         */
         private final Optional<ReadPositionTracker.ClientPosition> reader;
 
         private final long requested;
@@ -182,7 +186,8 @@ final class PullService implements QueueReads {
             }
             reader.ifPresent(own -> own.read(requested, from));
             if (from > max && !confirmed) {
-                // A deposed leader does not know the end of the queue, and would make the client rewind.
+                // Confirm the leadership first. A deposed leader may not know the true end of the queue, and would
+                // wrongly make the client rewind.
                 consuming.afterQuorumRound(completion, () -> {
                     confirmed = true;
                     load();

@@ -15,10 +15,16 @@ public final class ReadPositionTracker {
     /** Maximum number of tracked positions, which take about 150 bytes each. */
     private static final int POSITIONS_MAX = 50_000;
 
-    /** Added to the topic ID in a consumer record while the client may still commit an offset of a deleted topic. */
+    /**
+     * A flag that is added to the replicated topic ID. It means that the client may still commit an offset from a
+     * deleted topic of the same name.
+     */
     private static final long REDIRECTED = 1L << 32;
 
-    /** The offset in the deleted topic is not replicated, so after a failover it can be any offset. */
+    /**
+     * Marks a client's last offset in a deleted topic as unknown. That offset is not replicated, so a new leader must
+     * assume any value.
+     */
     private static final long UNKNOWN_OFFSET = Long.MAX_VALUE;
 
     /**
@@ -46,7 +52,7 @@ public final class ReadPositionTracker {
 
     ClientPosition reader(Caller caller, TopicView topic, int queueId, boolean remoting) {
         String user = caller.identity().user();
-        // The digest alone identifies a consumer record, so it includes the user.
+        // The hash includes the user, because the replicated records are keyed by this hash alone.
         return new ClientPosition(
                 PerUserLruCache.keyOfUser(user, user, caller.clientId(), topic.name(), Integer.toString(queueId)),
                 topic.topicId(),
@@ -83,8 +89,9 @@ public final class ReadPositionTracker {
         }
 
         /**
-         * Returns whether a commit refers to the deleted topic. Commits trail reads, and a lite pull consumer repeats
-         * its old commit until it polls a message of the new topic.
+         * Returns whether a committed offset belongs to a deleted topic of the same name. This can happen even after
+         * the client has started to read the new topic: a lite pull consumer repeats its old commit until it has polled
+         * a new message.
          */
         boolean isStaleCommit(long offset) {
             return last().filter(last -> last.topicId != topicId
@@ -105,8 +112,9 @@ public final class ReadPositionTracker {
         }
 
         /**
-         * Records an accepted commit. After a commit above 0, only a known offset of the deleted topic is still
-         * rejected: a consumer thread that finishes an old message late can commit that offset again.
+         * Records an accepted commit. An offset above 0 shows that the client has moved from the deleted topic to its
+         * replacement. From then on, only its known last offset in the deleted topic is rejected, because a slow
+         * consumer thread can still commit that offset.
          */
         void committed(long offset) {
             last().filter(last -> offset > 0 && last.topicId == topicId && last.redirected)
@@ -138,7 +146,10 @@ public final class ReadPositionTracker {
             return recorded == 0 ? local : Optional.of(ofRecord(recorded));
         }
 
-        /** A record has no offsets, so any offset may be the client's position in the deleted topic. */
+        /**
+         * Rebuilds a client's position from its replicated record. The record holds only a topic ID, so the client's
+         * offset in a deleted topic is treated as unknown.
+         */
         private Position ofRecord(long recorded) {
             int recordedId = (int) recorded;
             boolean redirected = recorded >= REDIRECTED;

@@ -57,8 +57,8 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
     private static final long TURN_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /**
-     * The shorter polling limit while a broker group is draining, when one broker group is often empty and another has
-     * a backlog.
+     * The shorter long-poll limit that applies while a broker group is being drained. One broker group is then often
+     * empty while another has a backlog, so consumers should move on quickly.
      */
     private static final long DRAINING_TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
@@ -119,8 +119,8 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
     }
 
     /**
-     * Returns how long a simple consumer may poll here. It polls broker groups in turn, and the next one may have
-     * messages.
+     * Returns how long a simple consumer may long-poll this broker group. The time is limited because the consumer
+     * polls one broker group after another, and the next one may have messages.
      */
     private long turnNanos() {
         List<TopicQueues> others = consuming.elsewhere(topic.name());
@@ -223,7 +223,9 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
         }
         if (handOut.isEmpty()) {
             if (consuming.term().consumers().isInTrial(clientId)) {
-                opened.retrySoon(); // More suspected poison messages may be waiting for this trial to end.
+                opened
+                        .retrySoon(); // The consumer is being tested with a suspected poison message, and gets no other
+                                      // suspect until that test ends.
             }
             if (opened.backoff.isActive()) {
                 opened.awaitTrial();
@@ -247,7 +249,10 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
         return true;
     }
 
-    /** The lease is chosen now, because the group's settings can change while the request waits. */
+    /**
+     * Builds the lease parameters. They are computed at delivery time, because the group's settings can change while
+     * the request waits.
+     */
     private SubscriptionDispatcher.LeaseRequest claim(long nowMillis) {
         Lease.Kind kind;
         long leaseMillis;
@@ -262,7 +267,8 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
             leaseMillis = consuming.policies().ackTimeout(group, topic.isFifo()).toMillis();
         }
         long nonce = consuming.term().nextNonce();
-        // A key of 0 would mark the lease as confirmed, so the nonce stands in for a missing attempt id.
+        // Use the nonce as the key if the request has no attempt ID. The key must not be 0, which would mean that the
+        // consumer is known to have received the message.
         long key = attemptKey == 0 && autoRenew ? nonce : attemptKey;
         return new SubscriptionDispatcher.LeaseRequest(
                 messagesMax, clientId, key, nowMillis + leaseMillis, nonce, kind, autoRenew, filter);
@@ -405,8 +411,9 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
 
     private void respond(LeasedBatch handOut, DeliveryLoader loaded) {
         if (!loaded.all().allMatch(message -> message.isFor(group))) {
-            // Nothing is sent yet. A response would let the client confirm a lease that includes the skipped messages,
-            // and if the skip were then lost in a failover, they would block their message groups until the timeout.
+            // Some messages were redriven to another group and must be skipped, so send nothing yet. Otherwise the
+            // client could confirm a lease that covers them. If a failover then lost the skip, they would block their
+            // message groups until the lease times out.
             memory.release();
             consuming.loop().execute(() -> revoke(handOut, Optional.of(loaded), false));
             return;
@@ -482,7 +489,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
                 }
                 leftOut(opened, slice, offset, slice.first() + slice.count(), undone);
             }
-            // This must follow the undo, so that the messages have no lease and count as deleted unread.
+            // Drop deleted messages only after their leases are undone, so that they are counted as deleted unread.
             if (min > slice.first()) {
                 lost = true;
                 opened.subscription.held.dropBelow(queueId, min);
@@ -527,8 +534,8 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
     }
 
     /**
-     * Handles messages that the response lacks. Their leases are undone, or only shortened if another response to the same
-     * request may have carried them.
+     * Handles leased messages that were not included in the response. Their leases are undone. If another response to
+     * the same request may have carried them, the leases are only shortened.
      */
     private void leftOut(ActiveSubscription opened, LeasedRange slice, long from, long to, boolean undone) {
         if (undone) {

@@ -22,7 +22,10 @@ public interface RemotingConsumerCoordinator {
         return OptionalLong.empty();
     }
 
-    /** Returns whether a message of the group's retry topic is for other members only. */
+    /**
+     * Returns whether a message in the group's retry topic matches only the subscriptions of other members, so that the
+     * caller must not receive it.
+     */
     default boolean isRetryOfOthers(CallContext caller, String group, StoredMessage message) {
         return false;
     }

@@ -45,8 +45,9 @@ final class StartOffsetResolver {
     }
 
     /**
-     * Commits the end of every queue if the group starts at the latest message and has not read the topic, and then
-     * runs the action on a worker. All queues are committed together, so a queue without an offset was added later.
+     * Commits the end offset of every queue as the start position, if the group starts at the latest message and has
+     * never read the topic. Then runs the action on a worker. All queues are committed together, so a queue without an
+     * offset must have been added later.
      */
     void commitIfLatest(String group, TopicView topic, PendingRequest completion, Runnable action) {
         if (topic.name().startsWith(ResourceNames.RETRY_PREFIX)
@@ -88,8 +89,8 @@ final class StartOffsetResolver {
     }
 
     /**
-     * Returns the oldest retained offset if a remoting consumer must start there although the queue's first message
-     * has expired; empty if the client's own setting applies. On a worker.
+     * Returns the oldest retained offset if a remoting consumer must start there, in a queue whose first messages have
+     * expired. Returns empty if the client's own start setting applies. Runs on a worker.
      */
     OptionalLong oldestIfWanted(GroupQueueKey queue) {
         ConsumerGroupTable applied = consuming.parts().applied();
@@ -100,7 +101,8 @@ final class StartOffsetResolver {
         if (!begun) {
             beganMillis.put(key, consuming.nowMillis());
         }
-        // A member that starts later sees offsets in other queues, yet its queue's messages may predate the group.
+        // Offsets in other queues do not prove that this queue's messages are new to the group, so compare their time
+        // with the time when the group began to read.
         long since = beganMillis.get(key).orElseGet(() -> applied.createdMillis(queue.group()));
         boolean wanted = oldest > 0
                 && (applied.settings(queue.group()).start().isPresent()

@@ -62,7 +62,8 @@ public record CommandProposer(RaftNode raft, CommandProposer.Results results) {
         }
 
         /**
-         * Returns the error for the client if the command had no effect and a retry at another replica would not help.
+         * Returns the error for the client if the command was rejected or the log was busy. Empty if the command
+         * succeeded or should be retried at another leader.
          */
         default Optional<BrokerError> error() {
             return this instanceof Busy<R> busy

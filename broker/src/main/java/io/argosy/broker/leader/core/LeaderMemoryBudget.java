@@ -7,14 +7,14 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * The heap budget, in estimated bytes, for leader state that grows with in-flight messages and backlogs. When the
- * budget is exhausted, the requesting component rejects the request, waits or retries later. Each use gets at most half
- * of the budget, so it cannot starve the others. Within a use, a user can hold no more than remains free (ADR 33).
- * Thread-safe.
+ * Limits the heap, in estimated bytes, of leader state that grows with in-flight messages and backlogs. When the memory
+ * is exhausted, the requesting component rejects the request, waits or retries later. Each category of use gets at most
+ * half of the total, so it cannot starve the others. Within a category, one user cannot hold more bytes than remain
+ * free (ADR 33). Thread-safe.
  */
 public final class LeaderMemoryBudget {
 
-    /** The budget is a quarter of the heap. Client requests and responses share another quarter. */
+    /** The leader's state may use a quarter of the heap. Client requests and responses share another quarter. */
     private static final int HEAP_PARTS = 4;
 
     /** A category of memory use, with its own limit and metric. */
@@ -22,8 +22,8 @@ public final class LeaderMemoryBudget {
         /** Messages that were delivered and are not yet acknowledged. */
         HELD_MESSAGES("held_messages"),
         /**
-         * The failure reasons of nacked messages that await redelivery. The limit is lower because these grow together
-         * with {@link #HELD_MESSAGES}: with half of the budget each, failing groups would leave nothing for other uses.
+         * The failure reasons of nacked messages that await redelivery. This category has a lower limit, because it
+         * grows together with {@link #HELD_MESSAGES}, and the two would otherwise take all the memory.
          */
         FAILURE_TEXTS("failure_texts", 8),
         /** The acknowledged offsets that follow an unacknowledged message. */
@@ -44,7 +44,11 @@ public final class LeaderMemoryBudget {
             this(label, 2);
         }
 
-        /** @param parts the use may take at most {@code 1/parts} of the budget */
+        /**
+         * Creates a category.
+         *
+         * @param parts the category may take at most {@code 1/parts} of the total memory
+         */
         Use(String label, int parts) {
             this.label = label;
             this.parts = parts;
@@ -79,16 +83,16 @@ public final class LeaderMemoryBudget {
         return Objects.requireNonNull(accounts.get(use));
     }
 
-    /** The memory of one use, or one user's share of that memory. */
+    /** Tracks the bytes reserved for one category of memory use, either in total or by one user. */
     public final class Account {
 
-        /** The bytes held by this use, summed over all users. */
+        /** The bytes reserved in this category, summed over all users. */
         private final AtomicLong bytes;
 
         private final long ownMaxBytes;
         private final Map<String, Account> ofUsers;
 
-        /** The bytes that were taken through this object. */
+        /** The bytes reserved through this account. */
         private final AtomicLong heldBytes = new AtomicLong();
 
         private final boolean isShare;
@@ -108,10 +112,10 @@ public final class LeaderMemoryBudget {
         }
 
         /**
-         * Returns the share of a user. Shares are kept, so the user must be authenticated. Bytes must be given back to
-         * the share that took them.
+         * Returns the sub-account of a user. Sub-accounts are never removed, so pass only authenticated users. Bytes
+         * must be released through the account that reserved them.
          *
-         * @param user empty for a caller without a user, which gets this object
+         * @param user empty for a caller without a user, which gets this account
          */
         public Account of(String user) {
             return user.isEmpty() ? this : ofUsers.computeIfAbsent(user, first -> new Account(this));
@@ -172,7 +176,7 @@ public final class LeaderMemoryBudget {
             return freeBytes() <= 0 || exceedsShare(1);
         }
 
-        /** Returns the bytes held by this use, summed over all users. */
+        /** Returns the bytes reserved in this category, summed over all users. */
         public long bytes() {
             return bytes.get();
         }

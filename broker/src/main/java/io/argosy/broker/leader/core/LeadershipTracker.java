@@ -45,8 +45,8 @@ public final class LeadershipTracker implements Leadership {
             role = change.role();
             boolean leading = change.role() == RaftRole.LEADER;
             boolean serving = leading && appliedTerm == change.term();
-            // A new leader does not report itself until it serves, so that calls are held instead of being forwarded to
-            // itself.
+            // A new leader reports no leader until it is ready to serve. Requests then wait instead of being forwarded
+            // to this same replica.
             Optional<ReplicaId> leader = leading ? Optional.of(self).filter(id -> serving) : change.leader();
             view = new View(change.term(), leader, serving);
         }

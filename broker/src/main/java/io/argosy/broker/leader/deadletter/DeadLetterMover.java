@@ -80,7 +80,10 @@ public final class DeadLetterMover {
             return this == BACK || this == BACK_TO_GROUP;
         }
 
-        /** Returns whether the move fails when another request has finished the message first. */
+        /**
+         * Returns whether an operator requested the move. Such a move fails if another request has already acknowledged
+         * or moved the message.
+         */
         boolean isManual() {
             return this == BY_OPERATOR || isRedrive();
         }
@@ -145,7 +148,7 @@ public final class DeadLetterMover {
             MoveRequest next = waiting.removeFirst();
             if (next.active.closed()) {
                 next.onDone.accept(NOT_LEADING);
-                continue; // The leader of the next term finds the message again.
+                continue; // Drop the move: the next leader will find the message again.
             }
             inFlight++;
             // The move's entry refers to the lease, so the lease must be committed first.
@@ -245,7 +248,8 @@ public final class DeadLetterMover {
             EditableMessage message = EditableMessage.parse(messages.get(0).bytes());
             Optional<TopicView> topic = letters.or(() -> leases.topics().topic(destination(dead, message)));
             if (topic.isEmpty() && destination(dead, message).equals(ResourceNames.RETRY_PREFIX + owner(dead))) {
-                // An orderly consumer dead-letters its messages without ever creating the retry topic.
+                // Create the retry topic on demand, because an orderly remoting consumer dead-letters messages without
+                // ever creating it.
                 createAndMove(dead, destination(dead, message));
                 return;
             }
@@ -277,8 +281,8 @@ public final class DeadLetterMover {
     }
 
     /**
-     * Skips a message that was redriven to another group. It has a lease if a leader failed between leasing and
-     * skipping it.
+     * Skips a message that was redriven to another consumer group. Such a message can have a lease in this group if a
+     * leader failed after leasing it and before skipping it.
      */
     private void skip(MoveRequest dead) {
         update(dead, held -> held.skip(dead.queue.queueId(), dead.offset));

@@ -37,7 +37,10 @@ public final class RetentionDeadLetterJob {
     /** Maximum number of moves before one trim of the log. */
     static final int MOVES_MAX = 10_000;
 
-    /** Maximum delay of the trim. The log is at least 75 % full and keeps growing in the meantime. */
+    /**
+     * The maximum time that dead-lettering may delay a trim of the log. The log is at least 75 % full and keeps growing
+     * in the meantime.
+     */
     static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     /** Maximum number of messages in one batch of moves. Their leases are replicated in one entry. */
@@ -118,7 +121,8 @@ public final class RetentionDeadLetterJob {
         Map.Entry<LeaderSubscriptions.GroupTopicKey, Map<Integer, Long>> group = groups.removeFirst();
         LeaderSubscriptions.GroupTopicKey key = group.getKey();
         Runnable whenOver = () -> leases.loop().execute(this::next);
-        // A dead-letter message that has reached the end of its retention is deleted.
+        // Skip dead-letter topics: their messages are deleted at the end of their retention, and not dead-lettered
+        // again.
         Optional<TopicView> topic = leases.topics()
                 .topic(key.topicId())
                 .filter(known -> !known.name().startsWith(ResourceNames.DEAD_LETTER_PREFIX));

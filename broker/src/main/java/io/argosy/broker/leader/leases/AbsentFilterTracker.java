@@ -14,15 +14,18 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Tracks a subscription's absent filters: those that still apply for a while although no client uses them. The filters
- * are replicated for the next leader when they appear, when they disappear, and periodically in between. Nothing is
- * replicated while all clients accept all messages. Runs on the event loop.
+ * Tracks a subscription's absent filters. A filter is absent when its last consumer has left. It still applies for a
+ * while, so that its messages are not skipped.
+ *
+ * <p>For the next leader, a filter is replicated when it is first used, when its use ends, and periodically in between.
+ * Nothing is replicated while all clients accept all messages. Runs on the event loop.
  */
 final class AbsentFilterTracker {
 
     /**
-     * The initial delay before a proposal is repeated; by then it is committed or lost. The delay doubles each time,
-     * because the state machine stores only a limited number of filters.
+     * The initial delay before a filter is proposed again, by which time the first proposal is committed or lost. The
+     * delay doubles each time, because the state machine stores a limited number of filters and may never keep this
+     * one.
      */
     private static final long RETRY_MILLIS = TimeUnit.SECONDS.toMillis(2);
 
@@ -56,8 +59,8 @@ final class AbsentFilterTracker {
     }
 
     /**
-     * Returns whether a filter has expired. Its stored time of last use can be one refresh interval old if a leader
-     * failed, so that interval is added: a filter may apply slightly too long, but never too briefly.
+     * Returns whether an unused filter has expired. After a leader failure, the stored time of last use can be one
+     * refresh interval too old. That interval is therefore added, so that a filter never expires too early.
      */
     static boolean isExpired(long usedMillis, long nowMillis, long keepMillis) {
         return nowMillis - usedMillis >= keepMillis + refreshMillis(keepMillis);
@@ -69,7 +72,7 @@ final class AbsentFilterTracker {
     }
 
     /**
-     * Returns the absent filters, and replicates any changes.
+     * Returns the filters that still apply although no client uses them, and replicates any changes.
      *
      * @param now the filters that clients are known to use
      * @param complete whether the filters of all clients are known
@@ -133,7 +136,8 @@ final class AbsentFilterTracker {
             news.sort(RetainedFilter.BY_EXPRESSION);
             context.proposals().propose(new RetainFilters(nowMillis, group, topicId, news), outcome -> {
                 if (outcome.isDone()) {
-                    // Once applied, only the replicated state counts, so that an operator can remove a filter.
+                    // Drop the local copies of the applied times, so that they do not override an operator's removal of
+                    // a filter.
                     context.loop().execute(() -> told.forEach(pending::remove));
                 }
             });

@@ -9,8 +9,8 @@ enum AttemptFailure {
     /** A simple consumer is alive, and did not acknowledge the message within its invisible duration. */
     TIME_OVER(true),
     /**
-     * The consumer terminated while it held only this message, or during this message's trial as a suspected poison
-     * message.
+     * The consumer terminated, probably because of this message: it held no other message, or this one was already a
+     * suspected poison message.
      */
     CONSUMER_ENDED(true),
     /** The consumer terminated while it held several messages, any of which may be the cause. */

@@ -15,7 +15,10 @@ import java.util.function.Predicate;
  */
 public final class ConsumerCrashTracker {
 
-    /** How long a trial of a suspected poison message lasts. A message that crashes its consumer does so quickly. */
+    /**
+     * How long a consumer is observed after it gets a suspected poison message. The period is short, because a message
+     * that crashes its consumer does so quickly.
+     */
     private static final long TRIED_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     /** How long a disconnected consumer is remembered. This is longer than it takes to detect a crash. */
@@ -25,7 +28,7 @@ public final class ConsumerCrashTracker {
         int messages;
         /** Whether the consumer has polled this leader and has not lost a connection since. */
         boolean polling;
-        /** The time when the consumer last lost a connection, and possibly its latest responses. */
+        /** The time when the consumer last lost a connection. Responses sent shortly before may not have arrived. */
         Optional<Long> lostNanos = Optional.empty();
         /** The number of messages that the consumer held when it lost its connection; 0 once it polls again. */
         int hadMessages;
@@ -47,7 +50,10 @@ public final class ConsumerCrashTracker {
         this.saidGoodbye = saidGoodbye;
     }
 
-    /** Begins a term as the leader. Connections that ended here before then carried none of this leader's responses. */
+    /**
+     * Resets the tracker for a new leader term. Connections that ended earlier are irrelevant, because they carried
+     * none of this leader's responses.
+     */
     void startTerm(long newTerm) {
         consumers.clear();
         term = newTerm;
@@ -120,7 +126,10 @@ public final class ConsumerCrashTracker {
 
     // ---- suspected poison messages ----
 
-    /** Returns whether the consumer is in the trial period of a suspected poison message. */
+    /**
+     * Returns whether the consumer has recently received a suspected poison message, and is still being observed for a
+     * crash.
+     */
     public boolean isInTrial(String clientId) {
         ConsumerState consumer = consumer(clientId);
         return consumer.trial.isPresent()
@@ -168,7 +177,7 @@ public final class ConsumerCrashTracker {
         return alone || tried ? AttemptFailure.CONSUMER_ENDED : AttemptFailure.CONSUMER_ENDED_WITH_SEVERAL;
     }
 
-    /** Advances the time for leases, in an application's test. */
+    /** Advances the clock by which leases expire. Used by tests of applications. */
     public void skipTime(Duration time) {
         passedMillis += time.toMillis();
     }

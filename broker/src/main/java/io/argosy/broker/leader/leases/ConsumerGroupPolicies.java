@@ -29,7 +29,10 @@ public record ConsumerGroupPolicies(
         return deadLetters.getAsBoolean();
     }
 
-    /** Returns whether leases can be renewed and late acknowledgements are accepted, by every possible leader. */
+    /**
+     * Returns whether the feature level has lease renewal and late acknowledgements, so that any future leader supports
+     * them too.
+     */
     public boolean hasAckTimeouts() {
         return ackTimeouts.getAsBoolean();
     }

@@ -11,12 +11,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Backs off a subscription in which all messages fail (docs/adr/0025). Runs on the event loop, except for
- * {@link #status}. The state is not replicated.
+ * Slows delivery to a subscription whose consumers fail on every message (docs/adr/0025). Runs on the event loop,
+ * except for {@link #status}. The state is not replicated.
  *
  * <p>The backoff starts once {@link #MESSAGES_MIN} messages have failed and none has succeeded for
- * {@link #FAILING_MILLIS}. The group then receives only an occasional trial message, and failures do not count as
- * attempts. The backoff ends with the first acknowledgement, or when an operator disables it.
+ * {@link #FAILING_MILLIS}. The group then receives only an occasional message, called a trial, to test whether it has
+ * recovered. Failures do not count as attempts. The backoff ends with the first acknowledgement, or when an operator
+ * disables it.
  */
 public final class FailureBackoff {
 
@@ -28,17 +29,24 @@ public final class FailureBackoff {
     /** The time from the first failure until the backoff can start. */
     private static final long FAILING_MILLIS = 30_000;
 
-    /** The interval between trials. */
+    /**
+     * The interval between trials: the single messages that are delivered during a backoff to test whether the
+     * consumers have recovered.
+     */
     public static final long TRIAL_MILLIS = 10_000;
 
-    /** How long a trial is reserved for a consumer that has had none in this round. */
+    /**
+     * How long the next test delivery of a backoff is reserved for consumers that have not had one yet, so that
+     * consumers take turns.
+     */
     private static final long KEPT_MILLIS = 1_000;
 
     private static final int ROUND_MAX = 256;
 
     /**
-     * A group at its in-flight limit gets an undelivered message as a trial each time the failure has lasted longer by
-     * 1/100. Each such trial takes memory; this limits them to under 700 in three days and 1,200 in a year.
+     * Limits the new messages that a backoff delivers as tests once the group is at its in-flight limit, because each
+     * takes memory. One more is allowed whenever the duration of the failure has grown by 1/100. That is under 700
+     * messages in three days, and 1,200 in a year.
      */
     private static final int NEW_TRIAL_PARTS = 100;
 
@@ -61,7 +69,10 @@ public final class FailureBackoff {
     /** The messages that have failed since the last success, up to {@link #MESSAGES_MIN}. */
     private final Set<FailedMessage> failed = new HashSet<>();
 
-    /** The consumers that have had a trial in this round. One broken consumer must not get all trials. */
+    /**
+     * The consumers that have already had a test delivery in the current rotation. Consumers take turns, so that one
+     * broken consumer does not get all tests.
+     */
     private final Set<String> round = new HashSet<>();
 
     private boolean anotherAsks;
@@ -81,7 +92,7 @@ public final class FailureBackoff {
         this.clock = clock;
     }
 
-    /** Records a failed attempt that would count outside a backoff. */
+    /** Records a failed delivery attempt, of a kind that normally counts towards the attempt limit. */
     void failed(int queueId, long offset, AttemptFailure end) {
         if (failed.isEmpty()) {
             firstMillis = steadyMillis.getAsLong();
@@ -139,20 +150,26 @@ public final class FailureBackoff {
         return waiting;
     }
 
-    /** Returns whether a consumer that polls during the backoff can have a trial now. */
+    /**
+     * Returns whether a consumer that polls during the backoff may now get one message, to test whether it has
+     * recovered.
+     */
     boolean mayTry(String clientId) {
         boolean hadOne = round.contains(clientId);
         anotherAsks |= !hadOne;
         return steadyMillis.getAsLong() >= nextTrialMillis + (hadOne && anotherAsks ? KEPT_MILLIS : 0);
     }
 
-    /** Returns whether the trial may be an undelivered message, even beyond the group's in-flight limit. */
+    /**
+     * Returns whether the backoff's next test delivery may use a new message, even if that exceeds the group's
+     * in-flight limit.
+     */
     boolean mayHoldOneMore() {
         return steadyMillis.getAsLong() >= nextNewMillis;
     }
 
     /**
-     * Records that a consumer gets a trial.
+     * Records that a consumer gets a test delivery during the backoff.
      *
      * @param isNew whether the message is delivered for the first time
      */
@@ -169,12 +186,15 @@ public final class FailureBackoff {
         nextTrialMillis = steadyMillis.getAsLong() + TRIAL_MILLIS;
     }
 
-    /** A selected message never reached a consumer. If it was a trial, the next one is due at once. */
+    /**
+     * Records that a selected message never reached its consumer. If it was a test delivery of the backoff, the next
+     * test is due immediately.
+     */
     void trialUnused() {
         nextTrialMillis = Math.min(nextTrialMillis, steadyMillis.getAsLong() - KEPT_MILLIS);
     }
 
-    /** Returns the time until the next trial; zero or negative if it is due. */
+    /** Returns the time until the backoff's next test delivery; zero or negative if it is due. */
     long untilTrialMillis() {
         return nextTrialMillis - steadyMillis.getAsLong();
     }

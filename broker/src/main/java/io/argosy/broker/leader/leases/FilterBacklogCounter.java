@@ -62,7 +62,10 @@ public final class FilterBacklogCounter {
         this.answer = answer;
     }
 
-    /** Counts the backlog of each absent filter of the group. Responds immediately if there is none. Thread-safe. */
+    /**
+     * Counts the backlog of each filter that the group retains although no consumer uses it. Responds immediately if
+     * there is no such filter. Thread-safe.
+     */
     public static void count(LeaseContext leases, String group, Consumer<List<AbsentFilterBacklog>> answer) {
         FilterBacklogCounter kept = new FilterBacklogCounter(leases, group, answer);
         for (TopicView topic : leases.topics().all()) {
@@ -76,8 +79,8 @@ public final class FilterBacklogCounter {
     }
 
     /**
-     * Returns the number of the group's absent filters in the topic; 0 while the consumers' filters are unknown, as
-     * after a leader change. Reads no messages. Thread-safe.
+     * Returns the number of filters that the group retains in the topic although no consumer uses them. Returns 0 while
+     * the consumers' filters are unknown, as after a leader change. Reads no messages. Thread-safe.
      */
     public static int filters(LeaseContext leases, String group, TopicView topic) {
         int found = find(leases, group, topic).size();

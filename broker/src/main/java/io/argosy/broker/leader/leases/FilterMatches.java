@@ -7,8 +7,9 @@ import java.util.List;
 import java.util.OptionalLong;
 
 /**
- * The offsets in one queue that match a filter, up to the scanned {@link #end}. Acknowledged offsets are dropped, and
- * so are the evaluated offsets of an absent filter. Used on the event loop only.
+ * The offsets in one queue that match a filter, up to the scanned {@link #end}. Acknowledged offsets are dropped to
+ * save memory. If no consumer uses the filter any more, offsets are dropped as soon as they have been evaluated. Used
+ * on the event loop only.
  */
 final class FilterMatches {
 
@@ -110,7 +111,7 @@ final class FilterMatches {
         }
     }
 
-    /** Returns the lowest offset that takes memory. */
+    /** Returns the lowest matching offset that is still held in memory. */
     long lowest() {
         return wanted.next(begin).orElse(end);
     }

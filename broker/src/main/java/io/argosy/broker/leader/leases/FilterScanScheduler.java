@@ -70,7 +70,8 @@ final class FilterScanScheduler implements SubscriptionFilters.FilterEnvironment
     @Override
     public Optional<SubscriptionFilters.ActiveFilters> activeFilters(Collection<MessageFilter> askedNow) {
         if (group.startsWith(ResourceNames.REDRIVE_PREFIX)) {
-            // Messages that one redrive's filter excludes must remain for the next redrive.
+            // Report no filters for a redrive's internal group, so that nothing is skipped. Messages that this
+            // redrive's filter excludes must remain for the next redrive.
             return Optional.empty();
         }
         reevaluateSoon();
@@ -88,8 +89,8 @@ final class FilterScanScheduler implements SubscriptionFilters.FilterEnvironment
     }
 
     /**
-     * Schedules another evaluation. It repeats only while there is a backlog, because only then is {@link #activeFilters}
-     * called.
+     * Schedules another evaluation of the filters. Evaluations stop once there is no backlog, because
+     * {@link #activeFilters}, which schedules them, is then no longer called.
      */
     private void reevaluateSoon() {
         if (!scheduled) {

@@ -35,9 +35,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The leader's in-memory consumer state for one Raft term, which is ahead of the log: one {@link SubscriptionDispatcher} for each
- * consumer group and topic in use. It is built from the applied state after the term's read barrier, and discarded when
- * the term ends. Runs on the event loop.
+ * The leader's in-memory consumer state for one Raft term, including changes that are not replicated yet. It has one
+ * {@link SubscriptionDispatcher} for each consumer group and topic in use. It is built from the applied state once all
+ * entries of earlier terms are applied, and discarded when the term ends. Runs on the event loop.
  */
 public final class LeaderSubscriptions {
 
@@ -137,14 +137,18 @@ public final class LeaderSubscriptions {
                 waiters.pollFirst();
             }
             if (subscription.isSelective() || backoff.isActive()) {
-                // Another request may accept a message that the first one filters out or may not get as a trial.
+                // Try all waiting requests. A message that the first one cannot get, because of its filter or a
+                // delivery restriction, may suit another.
                 waiters.removeIf(WaitingRequest::tryAgain);
             }
             serving = false;
             scheduleExpiry();
         }
 
-        /** Calls {@link #wake} after time was skipped, and replaces the timer, which would now fire too late. */
+        /**
+         * Calls {@link #wake} after a test has advanced the clock, and replaces the expiry timer, which would now fire
+         * too late.
+         */
         private void wakeAfterTimePassed() {
             expiry.ifPresent(EventLoop.Timer::cancel);
             expiryMillis = Long.MAX_VALUE;
@@ -152,8 +156,8 @@ public final class LeaderSubscriptions {
         }
 
         private void scheduleExpiry() {
-            // Waiting requests need expired messages, and a failed last attempt must be detected even if no request
-            // waits.
+            // A timer for lease expiry is needed in two cases: requests are waiting for messages, or an expiry could
+            // end the last attempt and dead-letter a message.
             OptionalLong next = waiters.isEmpty() && !policies.limitsAttempts()
                     ? OptionalLong.empty()
                     : subscription.held.nextExpiryMillis();
@@ -179,8 +183,8 @@ public final class LeaderSubscriptions {
         }
 
         /**
-         * Retries the waiting requests during a backoff: at the next trial, or sooner in case an operator changes the
-         * settings.
+         * Schedules a retry of the waiting requests while the group backs off. The retry runs when the next test
+         * delivery is due, or sooner in case an operator changes the settings.
          */
         public void awaitTrial() {
             long nanos = TimeUnit.MILLISECONDS.toNanos(backoff.untilTrialMillis());
@@ -289,8 +293,8 @@ public final class LeaderSubscriptions {
     }
 
     /**
-     * Discards the in-memory state. If this replica is still the leader, it rebuilds the state after a new read
-     * barrier.
+     * Discards the in-memory state. If this replica is still the leader, it confirms its leadership with a quorum and
+     * rebuilds the state.
      */
     public void restart(Leadership.View view) {
         if (state != State.FOLLOWING) {
@@ -341,7 +345,8 @@ public final class LeaderSubscriptions {
             if (failure.isPresent()) {
                 waiting.completeExceptionally(failure.get());
             } else if (context.leadership().view().term() != confirmed) {
-                // This replica is the leader of a later term, which does not know the earlier leases.
+                // This replica was re-elected in a later term, and has discarded the leases of the term in which the
+                // request began.
                 waiting.completeExceptionally(new RaftNode.NotLeaderException("its term is over"));
             } else {
                 waiting.complete(null);
@@ -393,7 +398,10 @@ public final class LeaderSubscriptions {
         return responses;
     }
 
-    /** Confirms the push leases that are old enough. Call it every few seconds. */
+    /**
+     * Marks push consumers' leases as confirmed once they are so old that a lost response would have been noticed. Call
+     * it every few seconds.
+     */
     public void confirmOldLeases() {
         subscriptions.values().forEach(room -> room.subscription.held.pushLeases.confirmOld());
         histories.forEach((key, history) -> {
@@ -403,7 +411,10 @@ public final class LeaderSubscriptions {
         });
     }
 
-    /** Only an open subscription confirms its leases, and a busy consumer may not open it in time. */
+    /**
+     * Loads a closed subscription so that its leases can be marked as confirmed, which happens only in open
+     * subscriptions. A busy consumer may not poll, and thereby reopen it, in time.
+     */
     private void openToConfirm(GroupTopicKey key, SubscriptionHistory history) {
         boolean hasLeases = applied.copyOf(key.group, key.topicId).values().stream()
                 .anyMatch(queue -> !queue.leases().isEmpty());
@@ -437,8 +448,8 @@ public final class LeaderSubscriptions {
     }
 
     /**
-     * Shortens a client's unconfirmed leases after one of its connections has ended, since responses may have been
-     * lost.
+     * Shortens a client's recent (unconfirmed) leases after one of its connections has ended, because the responses
+     * with those messages may have been lost.
      */
     public void disconnected(String clientId) {
         consumers.left(clientId);
@@ -623,7 +634,7 @@ public final class LeaderSubscriptions {
         if (policies.filtersAreKept()
                 && progress.values().stream().anyMatch(QueueProgress::opened)
                 && applied.keptFilters(key.group, key.topicId).isEmpty()) {
-            // The group has read the topic without a stored filter, so it accepted all messages.
+            // The group has read the topic and has no stored filter, so its consumers must have accepted all messages.
             filterLooks.askedForAll();
         }
         LeaseTable.ProgressJournal journal = (queue, change) -> {
@@ -695,9 +706,9 @@ public final class LeaderSubscriptions {
         List<QueueSnapshot> found = new ArrayList<>();
         for (int queueId = 0; queueId < topic.queueCount(); queueId++) {
             long end = context.queueMessages().maxOffset(topic.topicId(), queueId);
-            // Open an empty queue too in two cases. A topic that retains unread messages does so only for groups with
-            // an offset. And a group that starts at the latest message needs an offset, or the next leader would start
-            // it later.
+            // An empty queue also needs a start offset in two cases. A topic that retains unread messages does so only
+            // for groups with an offset. A group that starts at the latest message would otherwise be started at a
+            // later offset by the next leader.
             if (end > 0 || latest || progress.containsKey(queueId) || topic.whenFull() == FullLogPolicy.REFUSE) {
                 long start = latest ? end : context.queueMessages().minOffset(topic.topicId(), queueId);
                 QueueProgress known = progress.getOrDefault(queueId, new QueueProgress());
@@ -731,7 +742,7 @@ public final class LeaderSubscriptions {
                 opened(room);
             } else if (outcome.isBusy()) {
                 openOnceStored(room);
-            } // Otherwise the term ends, which closes the subscription.
+            } // Any other outcome means that the term is ending, which closes the subscription.
         });
     }
 

@@ -77,8 +77,8 @@ final class LeaseIndex {
     }
 
     /**
-     * Estimates the heap for a failure text, which is stored here and in the applied state, usually at one byte per
-     * character.
+     * Estimates the heap used by a lease's failure reason. It is stored twice, on the leader and in the applied state,
+     * usually at one byte per character.
      */
     private static int failureBytes(Lease lease) {
         return lease.failure().isEmpty() ? 0 : 2 * (TEXT_BYTES + lease.failure().length());
@@ -132,7 +132,7 @@ final class LeaseIndex {
         failures.chargeTo(user);
     }
 
-    /** Returns whether the memory for in-flight messages, or the user's share of it, is exhausted. */
+    /** Returns whether the memory for in-flight messages is exhausted, in total or for the subscription's user. */
     boolean isFull() {
         return memory.isFull();
     }

@@ -25,19 +25,25 @@ import java.util.Set;
  */
 public final class LeaseTable {
 
-    /** The heap used per message, here and in the applied state together. */
+    /** The heap used per in-flight message, in this table and in the applied state together. */
     public static final int BYTES = 300;
 
     /**
-     * The number of uncounted failures after which every failure counts. Otherwise a message that makes each consumer
-     * close in an orderly way would never be dead-lettered.
+     * The maximum number of failed deliveries of a message that are exempt from the attempt limit. Without this
+     * maximum, a message that makes each consumer shut down cleanly would never be dead-lettered.
      */
     private static final int EXCUSED_MAX = 5;
 
-    /** Maximum number of times that a lost response is repeated. */
+    /**
+     * The maximum number of times that the same messages are sent again to a client that retries its receive request
+     * after a lost response.
+     */
     private static final int REPEATS_MAX = 5;
 
-    /** The redelivery delay after too many repeated responses, so that later messages are delivered first. */
+    /**
+     * The redelivery delay for messages whose response was lost too many times, so that later messages are delivered
+     * first.
+     */
     private static final long NEVER_ARRIVED_MILLIS = 10_000;
 
     /** The smallest change of the wall clock that is treated as a clock jump. */
@@ -171,14 +177,14 @@ public final class LeaseTable {
         return index.count();
     }
 
-    /** Charges all memory of these messages to the user's share. */
+    /** Charges the memory of all tracked messages to this user. */
     void chargeTo(String user) {
         index.chargeTo(user);
         ackedBytes.chargeTo(user);
         groupBytes.chargeTo(user);
     }
 
-    /** Returns whether the memory for in-flight messages, or the user's share of it, is exhausted. */
+    /** Returns whether the memory for in-flight messages is exhausted, in total or for the subscription's user. */
     boolean isFull() {
         return index.isFull();
     }
@@ -275,7 +281,7 @@ public final class LeaseTable {
         listener.onRedeliverable(delivery);
     }
 
-    /** Ends a stale lease, which dates from before a seek or skip. This unblocks the message group. */
+    /** Ends a lease that dates from before an offset reset and was kept only to block its message group. */
     void endStale(UnackedMessage delivery) {
         forget(delivery);
         if (delivery.lease.isSkipped()) {
@@ -345,7 +351,8 @@ public final class LeaseTable {
                 Lease lease = known.lease.visibleAt(claim.visibleAtMillis());
                 handOut.add(new LeasedBatch.LeasedRange(known.queue, known.offset, 1, lease));
             } else if (known.lease.autoRenew()) {
-                // This request may be a delayed duplicate, and the consumer may already be working on the message.
+                // Shorten the lease instead of undoing it. This request may be a delayed duplicate, so the consumer may
+                // already be working on the message.
                 pushLeases.leftOut(new LeasedBatch.LeasedRange(known.queue, known.offset, 1, known.lease), nowMillis);
             } else {
                 undo(known.queue.ref.queueId(), known.offset, 1, known.lease);
@@ -355,12 +362,12 @@ public final class LeaseTable {
         return handOut;
     }
 
-    /** Counts a response that {@link #repeat} made and that is now being sent. */
+    /** Records that a response built by {@link #repeat} is being sent, which counts towards the limit on repeats. */
     public void repeated(LeasedBatch handOut) {
         handOut.slices().forEach(slice -> of(slice).forEach(known -> known.repeats++));
     }
 
-    /** Returns the messages of the slice that still have its lease. */
+    /** Returns the messages in the range that are still under the range's lease. */
     List<UnackedMessage> of(LeasedBatch.LeasedRange slice) {
         return queue(slice.queue().ref.queueId())
                 .deliveries
@@ -371,7 +378,10 @@ public final class LeaseTable {
                 .toList();
     }
 
-    /** Excuses the expiry of leases that an earlier leader gave to simple consumers, since its responses may be lost. */
+    /**
+     * Marks the leases that an earlier leader gave to simple consumers as possibly undelivered, because that leader's
+     * responses may have been lost. Their expiry then does not count as a failed attempt.
+     */
     void doubtEarlierLeaders(long beganMillis) {
         index.unexpired(known -> !consumers.isOfThisTerm(known.lease)
                         && !known.lease.autoRenew()
@@ -391,8 +401,8 @@ public final class LeaseTable {
     }
 
     /**
-     * Validates a handle that a consumer presents. If its lease is stale after a seek, this also ends the lease,
-     * because the consumer has finished with the message.
+     * Validates a receipt handle that a consumer presents. If the lease dates from before an offset reset, this also
+     * ends the lease, because the consumer has finished with the message.
      */
     public HandleStatus use(ReceiptHandle handle, long nowMillis) {
         followClock(nowMillis);
@@ -436,9 +446,9 @@ public final class LeaseTable {
         if (lease.isPresent() && lease.get().nonce() == handle.nonce()) {
             return lease.get().visibleAtMillis() > nowMillis ? HandleStatus.VALID : HandleStatus.INVALID;
         }
-        // A handle stays valid until redelivery even if its leader failed before the lease was replicated (D20).
-        // Compare nonces and not attempts: every delivery has a higher nonce, but not every delivery counts as an
-        // attempt.
+        // Accept a handle that is newer than the known lease: its leader may have failed before replicating the lease
+        // (D20). Nonces are compared instead of attempt numbers, because every delivery raises the nonce but not every
+        // delivery counts as an attempt.
         boolean unheardOf = lease.map(Lease::nonce).orElse(0L) < handle.nonce();
         return unheardOf && inItsTime ? HandleStatus.VALID : HandleStatus.INVALID;
     }
@@ -457,7 +467,8 @@ public final class LeaseTable {
                 .filter(known ->
                         inOrder && known.state == UnackedMessage.State.OUT && known.lease.isInFlight(nowMillis));
         if (redelivered.isPresent()) {
-            // The next message of the message group must wait until the second consumer has finished too.
+            // The message was already redelivered to a second consumer. Its message group stays blocked until that
+            // consumer has finished too.
             backoff.succeeded();
             lease(redelivered.get(), redelivered.get().lease.stale(false));
         } else if (!queue(handle.queueId()).progress.isAcked(handle.offset())) {
@@ -584,7 +595,9 @@ public final class LeaseTable {
                 .orElse(OptionalLong.empty());
     }
 
-    /** Applies a committed move, unless the message has another lease by now. */
+    /**
+     * Records that a move to or from the dead-letter queue was committed, unless the message has another lease by now.
+     */
     public void moved(int queueId, long offset, long nonce) {
         if (find(queueId, offset).filter(known -> known.lease.nonce() == nonce).isPresent()) {
             moved(queueId, offset);
@@ -600,7 +613,10 @@ public final class LeaseTable {
         }
     }
 
-    /** Applies a committed move or acknowledgement, even if the message was redelivered in the meantime. */
+    /**
+     * Records that an acknowledgement, or a move to or from the dead-letter queue, was committed. This applies even if
+     * the message was redelivered in the meantime.
+     */
     public void moved(int queueId, long offset) {
         SubscriptionQueue queue = queue(queueId);
         find(queueId, offset).ifPresent(delivery -> {

@@ -3,8 +3,8 @@ package io.argosy.broker.leader.leases;
 import io.argosy.broker.leader.core.LeaderMemoryBudget;
 
 /**
- * The bytes that one {@link SubscriptionDispatcher} has charged to an account of the working memory. Closing releases all of
- * them, and later charges are ignored. Used on the event loop only.
+ * Tracks the bytes that one {@link SubscriptionDispatcher} has reserved in the leader's memory budget. Closing releases
+ * all of them, and later charges are ignored. Used on the event loop only.
  */
 final class MemoryCharge {
 
@@ -18,7 +18,7 @@ final class MemoryCharge {
         this.account = account;
     }
 
-    /** Moves the current and all future charges to this user's share. */
+    /** Charges the current and all future bytes to this user. */
     void chargeTo(String user) {
         LeaderMemoryBudget.Account next = whole.of(user);
         if (!closed) {
@@ -28,7 +28,7 @@ final class MemoryCharge {
         account = next;
     }
 
-    /** Returns whether the subscription is limited to the minimum that every subscription can always have. */
+    /** Returns whether the memory is exhausted. The subscription may then use only its guaranteed minimum. */
     boolean isFull() {
         return account.isFull();
     }

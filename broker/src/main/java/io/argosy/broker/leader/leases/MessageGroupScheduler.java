@@ -34,22 +34,25 @@ import java.util.function.LongPredicate;
  */
 final class MessageGroupScheduler {
 
-    /** The initial number of offsets in a group's window. */
+    /** The initial number of pending offsets that are kept in memory for each message group. */
     static final int WINDOW = 32;
 
-    /** The size of a refilled window if memory allows: as many messages as fit in one response. */
+    /**
+     * The number of pending offsets kept in memory for a message group after a rescan, if memory allows. It equals the
+     * most messages that fit in one response.
+     */
     static final int WINDOW_MAX = 1024;
 
-    /** The number of free groups at which scanning pauses. */
+    /** Scanning pauses once this many message groups are known to be ready for delivery. */
     private static final int FREE_ENOUGH = 1024;
 
-    /** The number of groups that a queue can always track, even if the shared memory is exhausted. */
+    /** The number of message groups that a queue can always track, even if the shared memory is exhausted. */
     static final int KNOWN_ALWAYS = 64;
 
     /** Maximum number of messages in one scan. */
     private static final int SCAN_MESSAGES = 4096;
 
-    /** The heap used per group, excluding its window. */
+    /** The heap used per message group, excluding its array of pending offsets. */
     private static final int GROUP_BYTES = 144;
 
     private static final int OUT_BYTES = 64;
@@ -148,11 +151,14 @@ final class MessageGroupScheduler {
     private final Map<Integer, PendingGroup> byHash = new HashMap<>();
     /** The messages that are leased or in a retry delay, and thus block their groups. */
     private final NavigableMap<Long, PendingGroup> out = new TreeMap<>();
-    /** The blocking messages whose group is not known yet. No group counts as free until they are scanned. */
+    /**
+     * The in-flight messages whose message group is not known yet. Nothing is delivered until they are scanned, because
+     * they could block any group.
+     */
     private final NavigableSet<Long> unknown = new TreeSet<>();
 
     private final Deque<PendingGroup> free = new ArrayDeque<>();
-    /** The groups whose window is empty although they have more pending messages. */
+    /** The message groups that have more pending messages but no offsets left in memory, so that they need a rescan. */
     private final Set<PendingGroup> drained = new LinkedHashSet<>();
 
     private int known;
@@ -175,7 +181,10 @@ final class MessageGroupScheduler {
         return end;
     }
 
-    /** Returns whether the message is no longer pending, because it is acknowledged, set aside or leased. */
+    /**
+     * Returns whether the message no longer awaits delivery: it is acknowledged, leased, or matches no connected
+     * consumer's filter.
+     */
     private boolean isNotPending(long offset) {
         return acked.test(offset) || out.containsKey(offset);
     }
@@ -188,7 +197,10 @@ final class MessageGroupScheduler {
                 && (!unknown.isEmpty() || !drained.isEmpty() || (end < limit && free.size() < FREE_ENOUGH));
     }
 
-    /** Skips the scan up to the offset. The messages in between, possibly millions, must be acknowledged. */
+    /**
+     * Advances the scan position to the offset without reading the messages in between, which may be millions. They
+     * must all be acknowledged.
+     */
     void skipTo(long offset) {
         if (scan.isEmpty()) {
             end = Math.max(end, offset);
@@ -274,7 +286,10 @@ final class MessageGroupScheduler {
         }
     }
 
-    /** Discards the groups and scans again from the base, because messages that were set aside are pending again. */
+    /**
+     * Discards the known message groups and scans again from the lowest unacknowledged offset. This is needed when
+     * messages that no filter matched become deliverable again.
+     */
     void reset(long base) {
         unknown.addAll(out.keySet());
         out.clear();
@@ -320,8 +335,10 @@ final class MessageGroupScheduler {
     }
 
     /**
-     * @param from the start of the scan. A group whose window ends before it is skipped, since messages in between
-     *     would be missed.
+     * Adds an offset that a rescan has found to its message group's in-memory offsets.
+     *
+     * @param from the start of the rescan. A group whose in-memory offsets end before it is skipped, because messages
+     *     in between would be missed.
      */
     private void foundAgain(int hash, long offset, long from, int windowMax) {
         PendingGroup group = byHash.get(hash);
@@ -338,7 +355,9 @@ final class MessageGroupScheduler {
 
     // ---- delivery ----
 
-    /** Returns whether the groups of all blocking messages are known. Nothing may be delivered until they are. */
+    /**
+     * Returns whether the message groups of all in-flight messages are known. Nothing may be delivered until they are.
+     */
     boolean knowsBlockers() {
         return unknown.isEmpty();
     }
@@ -357,7 +376,10 @@ final class MessageGroupScheduler {
         return false;
     }
 
-    /** Removes and returns the next free group. The caller must take a message from it or put it back. */
+    /**
+     * Removes and returns the next message group that is ready for delivery. The caller must take a message from it or
+     * put it back.
+     */
     Optional<PendingGroup> pollFree() {
         if (!hasFree()) {
             return Optional.empty();
@@ -368,7 +390,8 @@ final class MessageGroupScheduler {
     }
 
     /**
-     * Moves the free group with the newest first message that passes the test to the front, and returns that offset.
+     * Chooses the unblocked message group whose first message is the newest that passes the test. Moves that group to
+     * the front of the delivery order, and returns the message's offset.
      */
     OptionalLong newestFirst(LongPredicate such) {
         Optional<PendingGroup> newest = free.stream()
@@ -444,12 +467,16 @@ final class MessageGroupScheduler {
             }
             reclassify(group);
         } else if (unknown.remove(offset)) {
-            // If an earlier scan found the message, its group still has it as pending.
+            // Only the memory needs releasing: if an earlier scan found the message, its message group still lists it
+            // as pending.
             memory.release(OUT_BYTES);
         }
     }
 
-    /** Records that the messages from {@code first} to {@code limit - 1} are finished. Windows drop them lazily. */
+    /**
+     * Records that the messages from {@code first} to {@code limit - 1} are finished. They are removed lazily from the
+     * message groups' pending offsets.
+     */
     void done(long first, long limit) {
         NavigableMap<Long, PendingGroup> over = out.subMap(first, true, limit, false);
         NavigableSet<Long> unknownOver = unknown.subSet(first, true, limit, false);
@@ -465,7 +492,10 @@ final class MessageGroupScheduler {
         }
     }
 
-    /** Reclassifies a group after a change: as free, as drained, or as empty and thus removed. */
+    /**
+     * Updates a message group's status after a change: it becomes ready for delivery, needs a rescan, or is removed
+     * because it has no messages.
+     */
     private void reclassify(PendingGroup group) {
         group.prune();
         if (group.size() > 0) {

@@ -7,20 +7,21 @@ import java.util.Set;
 import java.util.function.LongPredicate;
 
 /**
- * Tracks the suspected poison messages of one queue: those with two uncounted failed attempts, which may be crashing
- * their consumers. A consumer gets one suspect at a time, so that a crash identifies the cause. Runs on the event loop.
+ * Tracks the suspected poison messages of one queue, which may be crashing their consumers. A message becomes a suspect
+ * after two failed deliveries that could not be blamed on it, as when its consumer crashed while holding several
+ * messages. A consumer gets one suspect at a time, so that a crash identifies the cause. Runs on the event loop.
  */
 final class PoisonMessageDetector {
 
     /**
-     * The number of uncounted failures that make a message a suspect. After a single failure, which may be chance, a
-     * consumer's messages are redelivered immediately and together.
+     * The number of failed deliveries without a known cause after which a message is a suspected poison message. A
+     * single failure may be chance, so the messages are then still redelivered immediately and together.
      */
     private static final int EXCUSED_MIN = 2;
 
     /**
-     * Ranks suspects by their counted attempts. A message that has failed before is the likeliest cause, and the others
-     * wait for its result.
+     * Orders suspected poison messages so that the one with the most failed attempts is delivered first. It is the
+     * likeliest cause, and the others wait for its result.
      */
     private static final Comparator<UnackedMessage> LIKELY = Comparator.comparingInt(
                     (UnackedMessage delivery) -> delivery.lease.attempt())
@@ -50,7 +51,7 @@ final class PoisonMessageDetector {
         }
     }
 
-    /** Returns the only suspect that the consumer can get now. */
+    /** Returns the suspected poison message that the consumer may get next, if there is one. */
     Optional<UnackedMessage> next(String clientId, LongPredicate wanted) {
         if (suspects.isEmpty() || consumers.isInTrial(clientId)) {
             return Optional.empty();
@@ -61,7 +62,8 @@ final class PoisonMessageDetector {
     }
 
     /**
-     * Returns whether the consumer may get the message, and starts a trial if it is a suspect.
+     * Returns whether the consumer may get the message. If it is a suspected poison message, this also starts to
+     * observe the consumer for a crash.
      *
      * @param chosen the suspect that {@link #next} returned
      */

@@ -36,7 +36,10 @@ public final class ProgressReplicator {
      */
     private static final int CHANGES_PER_ENTRY = 20_000;
 
-    /** The number of changes that one change with a failure text counts as. The text can have 900 bytes. */
+    /**
+     * When an entry is filled, a change with a failure reason counts as this many changes, because the reason can have
+     * 900 bytes.
+     */
     private static final int FAILURE_WEIGHT = 10;
 
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
@@ -67,7 +70,10 @@ public final class ProgressReplicator {
         onLost = listener;
     }
 
-    /** Replicates a change within {@link ConsumeConfig#LEASE_LINGER}, or with an earlier entry. */
+    /**
+     * Replicates a change after a batching delay of at most {@link ConsumeConfig#LEASE_LINGER}. It is included in any
+     * entry that is proposed sooner.
+     */
     public void later(GroupQueueKey queue, ProgressChange change) {
         add(queue, change);
         startDelay();

@@ -10,19 +10,21 @@ import java.util.stream.Collectors;
 /**
  * Extends and shortens the leases that push consumers of one consumer group hold in one topic (docs/adr/0027).
  *
- * <p>A lease expires unless its consumer renews it by receipt handle. Polls and open connections prove nothing, because
- * the broker cannot tell a lost response from a slow listener.
+ * <p>A lease expires unless its consumer renews it by receipt handle. Polls and open connections do not extend it,
+ * because they do not show whether the consumer is still working on the message or never received it.
  *
- * <p>One fast path shortens the wait for consumers that cannot renew. A lease is unconfirmed for its first {@link
- * #UNCONFIRMED} or until it is renewed. When a connection of its consumer ends or the leader changes, an unconfirmed
- * lease is cut to {@link #SHORTENED}. The fast path never extends a lease, so a case that it misses still ends at the
- * acknowledgement timeout.
+ * <p>Some consumers cannot renew. To redeliver their lost messages sooner, a lease counts as unconfirmed until it is
+ * renewed or is {@link #UNCONFIRMED} old. When a connection of its consumer ends or the leader changes, an unconfirmed
+ * lease is cut to {@link #SHORTENED}. A loss that this rule misses is still recovered at the acknowledgement timeout.
  *
- * <p>All methods run on the consume loop.
+ * <p>All methods run on the event loop.
  */
 public final class PushLeases {
 
-    /** The time within which a dead connection is detected: it is pinged once a minute and has 20 s to respond. */
+    /**
+     * How long a new lease stays unconfirmed, meaning that its response may still turn out to be lost. A dead
+     * connection is detected within this time: it is pinged once a minute and has 20 s to respond.
+     */
     static final Duration UNCONFIRMED = Duration.ofSeconds(90);
 
     /** The time that a consumer has left to acknowledge a message whose response may be lost. */
@@ -39,8 +41,8 @@ public final class PushLeases {
     }
 
     /**
-     * Extends a lease to {@link LeaseRenewal#LEASE} from now. A stale lease is extended too, because it blocks its
-     * message group for as long as the consumer works on the message.
+     * Extends a lease to {@link LeaseRenewal#LEASE} from now. This includes a lease from before an offset reset, which
+     * must block its message group for as long as the consumer works on the message.
      *
      * @return false if the lease has ended
      */
@@ -71,7 +73,10 @@ public final class PushLeases {
         return true;
     }
 
-    /** Confirms the leases that have been unconfirmed for long enough. Call it every few seconds. */
+    /**
+     * Marks leases as confirmed once they are so old that a lost response would have been noticed. Call it every few
+     * seconds.
+     */
     void confirmOld() {
         long nowNanos = consumers.nanoTime();
         index.unexpired(known -> known.lease.isUnconfirmed() && nowNanos - known.leasedNanos >= UNCONFIRMED.toNanos())
@@ -118,8 +123,8 @@ public final class PushLeases {
     }
 
     /**
-     * Adjusts the leases of earlier leaders; call it once in a term. Their responses may be lost, and consumers could
-     * not renew while there was no leader.
+     * Adjusts the leases that earlier leaders granted, because their responses may have been lost and consumers could
+     * not renew while there was no leader. Call it once per term.
      *
      * @param beganMillis when this leader began to serve consumers
      * @param graceEndMillis the time until which renewable leases last at least
@@ -135,7 +140,10 @@ public final class PushLeases {
         }
     }
 
-    /** Extends renewable leases by time that a test skips, in which their consumers would have renewed them. */
+    /**
+     * Extends renewable leases when a test advances the clock, because their consumers would have renewed them during
+     * that time.
+     */
     void skipTime(Duration time) {
         index.unexpired(known -> known.lease.kind() == Lease.Kind.RENEWABLE)
                 .forEach(known ->

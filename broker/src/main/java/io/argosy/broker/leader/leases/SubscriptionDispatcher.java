@@ -48,9 +48,12 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     /** Selects which messages are redelivered before new ones. */
     private enum Redelivery {
         LOWEST,
-        /** Redelivers nothing, for a trial with a new message. */
+        /** Redelivers nothing. Used during a backoff, to test the consumers with a new message. */
         NONE,
-        /** Redelivers the message that follows the previous trial. */
+        /**
+         * Redelivers the failed messages in rotation. Used during a backoff, so that each test delivery uses another
+         * message.
+         */
         IN_TURN
     }
 
@@ -72,7 +75,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     /** Whether the last {@link #take} stopped early because there was no memory to track more of the backlog. */
     private boolean backlogLimited;
 
-    /** The user of the most recent receive, whose share of the working memory is charged. */
+    /** The user of the most recent receive request, to whom the subscription's memory is charged. */
     private String chargedUser = "";
 
     SubscriptionDispatcher(
@@ -138,8 +141,8 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     }
 
     /**
-     * Ends the stale leases of skipped messages at the start of the queue while the memory for later acknowledgements
-     * is exhausted.
+     * Frees memory for tracking acknowledgements if it is exhausted. To do so, it ends the leases of in-flight messages
+     * at the start of the queue that an offset reset has skipped.
      */
     private void forgetSkipped(SubscriptionQueue queue) {
         while (held.isAckMemoryFull()) {
@@ -181,7 +184,9 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
             this.reason = reason;
         }
 
-        /** Returns whether the shortage can end when other groups release memory. */
+        /**
+         * Returns whether delivery is stalled for lack of memory, so that it can resume when other groups release some.
+         */
         public boolean isOfMemory() {
             return this == MEMORY_FOR_HELD || this == MEMORY_FOR_BACKLOG;
         }
@@ -203,8 +208,8 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     }
 
     /**
-     * Allows a trial beyond the in-flight limit. If all in-flight messages are poison, the group could otherwise never
-     * recover.
+     * Returns how many new messages can be delivered, allowing a backoff's test delivery to exceed the in-flight limit.
+     * Otherwise a group whose in-flight messages are all poison could never recover.
      */
     private int capacity(Redelivery again) {
         return again == Redelivery.NONE && backoff.mayHoldOneMore() ? 1 : capacity();
@@ -222,7 +227,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
         held.release(clientId, visibleAtMillis);
     }
 
-    /** Leases available messages up to the claim's limit, from the queues in round-robin order. */
+    /** Leases available messages up to the request's limit, from the queues in round-robin order. */
     public LeasedBatch take(LeaseRequest claim) {
         chargeTo(ClientKey.user(claim.clientId));
         selection.setFilter(claim.clientId, claim.filter);
@@ -247,8 +252,8 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     }
 
     /**
-     * Leases one trial message during a backoff. Undelivered messages come first, or a few poison messages would be
-     * retried forever.
+     * Leases one message during a backoff, to test whether the consumers have recovered. Undelivered messages are
+     * preferred, because a few poison messages would otherwise be retried forever.
      */
     private LeasedBatch trial(LeaseRequest claim) {
         if (!backoff.mayTry(claim.clientId)) {
@@ -286,9 +291,9 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     }
 
     /**
-     * Selects the queue's newest message as the trial, because sequential trials would take days to get past a long run
-     * of poison messages. If that trial fails, the next one takes the next message in order. In an ordered topic, this
-     * only selects the message group.
+     * Selects the queue's newest message for a backoff's test delivery, because testing in offset order could take days
+     * to get past a long run of poison messages. If that message fails, the next test takes the next message in order.
+     * In an ordered topic, this only selects the message group.
      */
     private void tryNewest(SubscriptionQueue queue, LeaseRequest claim, LeasedBatch handOut) {
         FilterMatches ahead = selection.of(queue, claim.filter);
@@ -333,8 +338,8 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     }
 
     /**
-     * Redelivers messages in rotation. Suspects rotate too, because attempts do not count during a backoff and their
-     * ranking would never change.
+     * Redelivers the failed messages in rotation during a backoff. Suspected poison messages rotate too: they are
+     * normally ranked by attempt count, which does not change during a backoff.
      */
     private void giveInTurn(SubscriptionQueue queue, LongPredicate wanted, LeaseRequest claim, LeasedBatch handOut) {
         for (Map<Long, UnackedMessage> part :
@@ -404,8 +409,8 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     }
 
     /**
-     * Leases messages of free groups. Returns whether the claim's filter rejected some, so that a further scan may help
-     * to fill it.
+     * Leases messages of the message groups that are not blocked. Returns whether the request's filter rejected some of
+     * them, in which case scanning further may find more messages for the request.
      */
     private boolean takeFree(
             SubscriptionQueue queue,
@@ -497,7 +502,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
         checkQueue(queue);
     }
 
-    /** Sets aside the messages that no present filter matches, so that they do not block their message groups. */
+    /** Marks the messages that match no connected consumer's filter, so that they do not block their message groups. */
     private static void setAside(SubscriptionQueue queue, SubscriptionFilters.QueueMatches judges) {
         if (queue.groups.isPresent()) {
             if (!queue.present.containsAll(judges.present())) {
@@ -518,7 +523,10 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
         }
     }
 
-    /** Skips the messages in the range that no present or absent filter matches. */
+    /**
+     * Skips the messages in the range that match no filter, neither of a connected consumer nor of one that left
+     * recently.
+     */
     private void skipUnmatched(SubscriptionQueue queue, SubscriptionFilters.QueueMatches judges, long from, long to) {
         // Jump over acknowledged ranges, of which there may be millions.
         long first = queue.progress.nextUnacked(from);
@@ -529,7 +537,10 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
         }
     }
 
-    /** Skips messages that only absent filters match, if memory is exhausted and they would stall the queue. */
+    /**
+     * Skips messages that are kept only for the filters of departed consumers, if memory is exhausted and they would
+     * stall the queue.
+     */
     private void freeMemory(SubscriptionQueue queue, SubscriptionFilters.QueueMatches judges) {
         long before = Math.min(queue.end - config.spanMax(), judges.decidedByPresent());
         long base = queue.progress.base();
@@ -588,8 +599,8 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     }
 
     /**
-     * Continues the filter scans once all known matches are acknowledged. Later messages may match no filter, and then
-     * no receive request would trigger the scan that skips them.
+     * Continues the filter scans once all known matches are acknowledged. Receive requests cannot be relied on to
+     * trigger these scans, because the remaining messages may match no filter and only need to be skipped.
      */
     private void evaluateMore(SubscriptionQueue queue) {
         long base = queue.progress.base();

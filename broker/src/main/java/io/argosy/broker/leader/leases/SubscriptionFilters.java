@@ -65,24 +65,35 @@ final class SubscriptionFilters {
         /** Reports that a message is skipped instead of redelivered, because no filter matches it any more. */
         void dropped(int queueId, long offset);
 
-        /** Reports that messages below the offset are no longer kept for absent filters, for lack of memory. */
+        /**
+         * Reports that, for lack of memory, messages below the offset are no longer kept for the filters of departed
+         * consumers.
+         */
         void keptNoLonger(int queueId, long before);
     }
 
-    /** The matches of all filters in one queue. At least one filter is present. */
+    /**
+     * The matching offsets of all filters in one queue.
+     *
+     * @param present the matches of connected consumers' filters; never empty
+     * @param absent the matches of filters that are retained after their consumers have left
+     */
     record QueueMatches(List<FilterMatches> present, List<FilterMatches> absent) {
 
-        /** Returns the offset up to which all present filters have been scanned. */
+        /** Returns the offset up to which the queue has been scanned for all filters of connected consumers. */
         long decidedByPresent() {
             return decided(present);
         }
 
-        /** Returns the offset up to which all present and absent filters have been scanned. */
+        /**
+         * Returns the offset up to which the queue has been scanned for all filters, including those of departed
+         * consumers.
+         */
         long decided() {
             return Math.min(decided(present), decided(absent));
         }
 
-        /** Returns whether a present filter accepts all messages, so that none is skipped or set aside. */
+        /** Returns whether a connected consumer accepts all messages, so that every message must be delivered. */
         boolean acceptsAll() {
             return present.stream().anyMatch(ahead -> ahead.filter.isAll());
         }
@@ -116,7 +127,10 @@ final class SubscriptionFilters {
     private final Map<String, MessageFilter> asked = new HashMap<>();
 
     private final Map<Integer, Map<MessageFilter, FilterMatches>> lookaheads = new HashMap<>();
-    /** The matches of absent filters. They drop evaluated offsets, so a filter that returns must scan again. */
+    /**
+     * The matches of the filters whose consumers have left. Offsets are dropped once they are evaluated, so the queue
+     * must be scanned again if such a consumer returns.
+     */
     private final Map<Integer, Map<MessageFilter, FilterMatches>> absent = new HashMap<>();
 
     private ActiveFilters evaluated = new ActiveFilters(Set.of(), Set.of());
@@ -185,8 +199,8 @@ final class SubscriptionFilters {
 
     /**
      * Returns the matches of all filters in the queue, or empty if the filters are unknown. Starts scans for filters
-     * that lag behind. A present filter with undelivered matches is not scanned further, unless it could block message
-     * groups.
+     * that lag behind. A connected consumer's filter is not scanned further while it has undelivered matches, unless
+     * message groups could be blocked.
      */
     Optional<QueueMatches> matches(SubscriptionQueue queue, long limit) {
         ActiveFilters audience = outside.activeFilters(asked.values())

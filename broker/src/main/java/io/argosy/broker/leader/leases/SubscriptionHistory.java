@@ -4,8 +4,8 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * The state of a subscription that lasts for the leader's whole term. A seek or a change of the topic replaces the
- * {@link SubscriptionDispatcher} itself.
+ * The part of a subscription's state that lasts for the leader's whole term. It is kept outside the
+ * {@link SubscriptionDispatcher}, which is replaced on a seek or a change of the topic.
  */
 final class SubscriptionHistory {
 

@@ -20,10 +20,13 @@ public final class SubscriptionQueue {
     /** The messages that are waiting for redelivery. */
     final NavigableMap<Long, UnackedMessage> due = new TreeMap<>();
 
-    /** The offset of the last redelivery that was a trial during an {@link FailureBackoff}. */
+    /** The offset of the last message that was redelivered as a test during a {@link FailureBackoff}. */
     long tried = -1;
 
-    /** The offset of the last trial of an undelivered message, if that trial took the newest message; otherwise -1. */
+    /**
+     * The offset of the last new message that a backoff delivered as a test, if it was the queue's newest message;
+     * otherwise -1.
+     */
     long triedNewest = -1;
 
     final PoisonMessageDetector poison;
@@ -32,20 +35,23 @@ public final class SubscriptionQueue {
     /** Whether the queue is in the subscription's round-robin list of queues with messages. */
     boolean listed;
     /**
-     * The offset below which all unmatched messages are skipped, for the {@link SubscriptionFilters} generation in
-     * {@link #generation}.
+     * The offset below which all messages that match no filter have been skipped. It is valid only while the set of
+     * filters is unchanged, which {@link #generation} tracks.
      */
     long settled;
 
     int generation;
     /**
-     * In an ordered topic, the offset below which a message blocks its message group only if a {@link #present} filter
-     * matches it.
+     * In an ordered topic, the offset below which a message blocks its message group only if a connected consumer's
+     * filter ({@link #present}) matches it.
      */
     long asideBelow;
 
     List<FilterMatches> present = List.of();
-    /** The base offset at which the filters were last evaluated for the rest of the queue. */
+    /**
+     * The lowest unacknowledged offset at the time when filter scans were last triggered, so that they are triggered
+     * only once for that offset.
+     */
     long evaluatedAt = -1;
     /** The memory that is currently charged for the acknowledgements above the base of {@link #progress}. */
     long ackedBytes;
@@ -69,7 +75,10 @@ public final class SubscriptionQueue {
                 : Optional.empty();
     }
 
-    /** Returns whether the message is set aside, because only absent consumers' filters can match it. */
+    /**
+     * Returns whether the message is held back without blocking its message group, because it matches no connected
+     * consumer's filter.
+     */
     private boolean isAside(long offset) {
         if (offset >= asideBelow) {
             return false;
@@ -82,12 +91,18 @@ public final class SubscriptionQueue {
         return true;
     }
 
-    /** Returns whether messages are set aside that a client with this new filter may match. */
+    /**
+     * Returns whether a newly seen filter may match messages that are held back because no connected consumer's filter
+     * matched them.
+     */
     boolean isAsideFor(MessageFilter filter) {
         return asideBelow > 0 && present.stream().noneMatch(ahead -> ahead.filter.equals(filter) && !ahead.isDropped());
     }
 
-    /** Reconsiders the messages that were set aside, because a filter may match them now. */
+    /**
+     * Makes the messages that no connected consumer's filter matched eligible for delivery again, because a filter may
+     * match them now.
+     */
     void restoreAside() {
         if (asideBelow > 0) {
             asideBelow = 0;

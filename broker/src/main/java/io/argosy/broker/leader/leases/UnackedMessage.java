@@ -22,8 +22,8 @@ final class UnackedMessage {
     Lease lease;
     State state = State.OUT;
     /**
-     * The outcome of the last attempt. For an earlier leader's attempt, only a failure text in the lease reveals a
-     * nack.
+     * The outcome of the last delivery attempt. It is not replicated, so after a leader change a nack is recognized
+     * only if the lease has a failure reason.
      */
     AttemptFailure outcome;
 

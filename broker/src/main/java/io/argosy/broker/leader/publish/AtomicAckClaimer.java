@@ -19,8 +19,8 @@ public interface AtomicAckClaimer {
     sealed interface Claim {
 
         /**
-         * The claimed leases, as the log entry will name them. Their validity is decided when the entry is applied: a
-         * retried request finds them already acknowledged.
+         * The leases that were reserved for an atomic send, as its log entry will name them. They are validated only
+         * when the entry is applied, because a retried request finds its messages already acknowledged.
          *
          * @param settled must be run once the entry has acknowledged the leases
          */

@@ -47,8 +47,8 @@ public record CompactBatchPublisher(
         implements BatchPublisher {
 
     /**
-     * The size limit of a batch with message groups, after expansion: pull consumers receive the whole batch at once,
-     * as single messages.
+     * The size limit of a batch with message groups, measured after conversion to individual messages. Pull consumers
+     * receive such a batch in that form, all in one response.
      */
     private static final int EXPANDED_BYTES_MAX = 8 << 20;
 
@@ -58,16 +58,22 @@ public record CompactBatchPublisher(
      */
     private static final int HOST_BYTES_MAX = 255;
 
-    /** A request with fewer batches gains little from sharing entries. */
+    /**
+     * The minimum number of batches in a request for them to share log entries. With fewer batches, sharing gains
+     * little.
+     */
     private static final int MULTI_BATCHES_MIN = 16;
 
-    /** The maximum size of a batch in a multi-queue entry, compressed or decompressed. */
+    /**
+     * The maximum size of a batch that shares a log entry with batches for other queues. It applies to both the
+     * compressed and the uncompressed size.
+     */
     private static final int PART_BYTES_MAX = 8 << 10;
 
     /**
-     * The maximum total size of the batches in a multi-queue entry. The log indexes file positions at this distance, so
-     * a consumer reads about this much from disk for any entry. No body is empty, so the limit also keeps ordinals
-     * below 65,536.
+     * The maximum total size of the batches that share one log entry. It equals the spacing of the log's file index, so
+     * a consumer reads about this much from disk for any entry anyway. It also keeps an entry below 65,536 messages,
+     * because no body is empty.
      */
     private static final int MULTI_BYTES_MAX = 32 << 10;
 
@@ -177,7 +183,12 @@ public record CompactBatchPublisher(
         }
     }
 
-    /** @param authorization checked before any work that is not proportional to the size of the payload */
+    /**
+     * Validates a batch, and returns the first error.
+     *
+     * @param authorization the permission check. It runs before any work that can cost much more than reading the
+     *     payload, such as decompression.
+     */
     private static Optional<BrokerError> validate(ByteBuffer payload, Supplier<Optional<BrokerError>> authorization) {
         CompactBatch.CheckResult checked = CompactBatch.check(payload);
         if (checked instanceof CompactBatch.CheckResult.Invalid broken) {
@@ -212,7 +223,7 @@ public record CompactBatchPublisher(
                     "the host name must be at most " + HOST_BYTES_MAX
                             + " bytes in a batch of half or delayed messages");
         }
-        // Checked once, before it is stored: a batch that cannot be decompressed would block all consumers of its
+        // Test the decompression before the batch is stored, because a corrupt batch would block all consumers of its
         // queue.
         if (batch.codec() != BodyCodec.NONE) {
             Optional<BrokerError> unauthorized = authorization.get();
@@ -228,8 +239,8 @@ public record CompactBatchPublisher(
 
     /**
      * Returns a retriable error if the feature level does not allow the batch's format version. Clients send version 2
-     * only after a replica has advertised it, so this leader must be stale. The next leader may have stored the batch,
-     * so the client must retry instead of giving up.
+     * only after some replica has advertised it, so this replica must be a stale leader. The error is retriable because
+     * the real leader may already have stored the batch.
      */
     private Optional<BrokerError> checkVersion(CompactBatch batch) {
         return batch.version() == CompactBatch.VERSION

@@ -38,7 +38,7 @@ final class IncomingMessage {
     /** The queue offset of the stored message. */
     long offset;
 
-    /** The topic's number in the offset ID that a remoting client receives. */
+    /** The number that identifies the topic in the offset message ID, which is returned to remoting clients. */
     int topicNumber;
 
     /** The handle with which the client can recall a delayed message. */

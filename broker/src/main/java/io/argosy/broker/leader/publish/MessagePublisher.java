@@ -67,8 +67,8 @@ public final class MessagePublisher implements Publisher {
     }
 
     /**
-     * One send request in progress. Only one thread at a time writes its state; the counter of open entries publishes
-     * the writes to the thread that responds.
+     * One send request in progress. Only one thread at a time writes its state. The atomic counter of outstanding log
+     * entries makes those writes visible to the thread that responds.
      */
     private final class SendOperation {
 
@@ -82,8 +82,8 @@ public final class MessagePublisher implements Publisher {
         private final long sender;
 
         /**
-         * The queue count that the response reports so that the client can batch ordered messages (see
-         * {@link MessageGroupPartitioner}); 0 if it reports none.
+         * The number of queues that the topic's message groups are hashed over (see {@link MessageGroupPartitioner}).
+         * The response reports it so that the client can batch ordered messages; 0 if it is not reported.
          */
         private int groupQueues;
 
@@ -109,7 +109,10 @@ public final class MessagePublisher implements Publisher {
             }
         }
 
-        /** Scans the messages. Returns an error of the whole request; an error of one message is kept with it. */
+        /**
+         * Scans and validates the messages. Returns an error if the whole request is invalid. An error that concerns
+         * one message is recorded in that message.
+         */
         private Optional<BrokerError> readRequest() {
             if (request.messages().size() > ClientListenerFactory.MESSAGES_MAX) {
                 return error(
@@ -193,7 +196,10 @@ public final class MessagePublisher implements Publisher {
             }
         }
 
-        /** A remoting producer can rely on its queue for ordering, so its message must not go to another queue. */
+        /**
+         * Returns an error if a remoting producer chose a queue that does not exist. The message is not redirected,
+         * because the producer may rely on its queue for ordering.
+         */
         private Optional<BrokerError> missingQueue(IncomingMessage message, TopicView topic) {
             return sender == 0 || message.isOrdered() || message.queueId <= 0 || topic.hasQueue(message.queueId)
                     ? Optional.empty()
@@ -209,7 +215,7 @@ public final class MessagePublisher implements Publisher {
          */
         private String client() {
             if (sender != 0) {
-                // A remoting client has a different client ID at each replica.
+                // Use the sender ID, because a remoting client has a different client ID at each replica.
                 return (delays.knowsUsers() ? context.identity().user() : "") + '#' + sender;
             }
             return delays.knowsUsers() ? context.client() : context.clientId();
@@ -252,8 +258,8 @@ public final class MessagePublisher implements Publisher {
         }
 
         /**
-         * Returns the last part of the message's queue, which preserves the order, or a new part if the last one is
-         * full.
+         * Returns the batch to add the message to: the last batch for its queue, which preserves the order, or a new
+         * batch if that one is full.
          */
         private QueueBatch partFor(IncomingMessage message, List<QueueBatch> parts) {
             for (int i = parts.size() - 1; i >= 0; i--) {
@@ -283,7 +289,11 @@ public final class MessagePublisher implements Publisher {
             entries.add(way, producer, share, nowMillis);
         }
 
-        /** @param first the index of the part's first message within its log entry */
+        /**
+         * Records the results of a batch whose log entry was committed.
+         *
+         * @param first the index of the batch's first message within its log entry
+         */
         private void committed(QueueBatch part, TopicView topic, PublishOutcome outcome, int first) {
             if (outcome instanceof PublishOutcome.NoSuchQueue) {
                 reject(part.messages, TopicAccessChecker.missing(topicName));
@@ -335,8 +345,8 @@ public final class MessagePublisher implements Publisher {
         }
 
         /**
-         * Records that one entry has its outcome, and responds after the last entry. Retrying the whole request at
-         * another leader stores no duplicates.
+         * Records that one of the request's log entries has completed, and responds after the last one. If some entries
+         * failed, the whole request can be retried at another leader, because stored messages are deduplicated.
          */
         private void close() {
             if (open.decrementAndGet() > 0) {
@@ -390,7 +400,10 @@ public final class MessagePublisher implements Publisher {
             messageBytes += message.length;
         }
 
-        /** Returns a key that is equal for messages that can share a row in the state store. */
+        /**
+         * Returns a key for combining batches into one log entry. Delayed messages get the same key if their delivery
+         * times are close enough to share a row in the state store.
+         */
         long waitsFor() {
             return messages.get(0)
                     .until

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 
-/** Validates messages before they are stored (client-plane 5). Each rule has its own error code. */
+/** Validates messages before they are stored. Each rule has its own error code. */
 final class MessageValidator {
 
     static final int BODY_BYTES_MAX = 4 << 20;

@@ -37,7 +37,8 @@ import java.util.function.Consumer;
 public final class PublishTopicResolver {
 
     /**
-     * The maximum number of consumer groups in a topic creation, because one entry writes a row per group and queue.
+     * The maximum number of consumer groups whose start offsets are set when a topic is created. The limit exists
+     * because that one log entry writes a row per group and queue.
      */
     private static final int READERS_MAX = 1000;
 
@@ -157,8 +158,8 @@ public final class PublishTopicResolver {
     }
 
     /**
-     * Builds the command that creates the topic. Consumer groups that read the topic in a dead broker group are
-     * included, so that they do not start at the latest offset here.
+     * Builds the command that creates the topic. If the topic was in a broker group that has failed, the command lists
+     * its former consumer groups, so that they start at the first message instead of the latest offset.
      */
     private Command creation(String name, int queueCount, TopicType type) {
         List<Subscriber> readers = elsewhere.formerReaders(name).stream()

@@ -22,8 +22,8 @@ public interface RemoteTopicLocator {
     void checkCreation(String topic, Consumer<Optional<String>> listener);
 
     /**
-     * Returns the consumer groups that start at the latest offset and that consumed the topic in a dead broker group
-     * whose routes were removed.
+     * Returns the consumer groups that read the topic in a failed broker group whose routes were removed. Only groups
+     * that are configured to start at the latest offset are included.
      */
     default List<String> formerReaders(String topic) {
         return List.of();

@@ -22,12 +22,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Combines concurrent sends into shared log entries, because the entry is the main cost of a single message. A send to
- * an idle lane is proposed immediately. Sends that arrive while the lane has an entry in flight accumulate until that
- * entry completes or they fill an entry. Thread-safe.
+ * Combines concurrent sends into shared log entries, because the entry is the main cost of a single message. Sends are
+ * grouped into lanes: one lane per client and queue. A send to an idle lane is proposed immediately. Sends that arrive
+ * while the lane has an entry in flight accumulate until that entry completes or they fill an entry. Thread-safe.
  *
- * <p>{@link SerialRunner} proposes the entries of a lane in order, on whichever thread is available. The class uses a lock
- * instead of an owner thread, so that a lone send does not pay for a thread hand-off.
+ * <p>{@link SerialRunner} proposes the entries of a lane in order, on whichever thread is available. The class uses a
+ * lock instead of an owner thread, so that a lone send does not pay for a thread hand-off.
  */
 final class SendBatcher {
 
@@ -37,8 +37,8 @@ final class SendBatcher {
     static final int ENTRY_BYTES = 256 << 10;
 
     /**
-     * The limit of accumulated bytes in all lanes. Above it, sends are proposed immediately, and the log's own limits
-     * reject the excess.
+     * The limit on the total bytes of all sends that wait to be batched. Above it, sends are proposed immediately, and
+     * the log's own limits reject the excess.
      */
     static final int GATHERED_BYTES_MAX = 8 << 20;
 
@@ -46,16 +46,18 @@ final class SendBatcher {
     private static final int OVERHEAD_BYTES = 512;
 
     /**
-     * The maximum wait in a lane, after which a send is returned to its router. The send may have been retried at
-     * another leader meanwhile, and message IDs are deduplicated for only a minute.
+     * The maximum time that a send waits to be batched. After that it is not proposed but handed back for routing,
+     * because it may have been retried at another leader meanwhile, and message IDs are deduplicated for only a minute.
      */
     static final long WAIT_MILLIS_MAX = 10_000;
 
     /**
-     * The key of a lane. Sends with the same key are stored in arrival order.
+     * Identifies a lane: the sends of one client to one queue that may share log entries. They are stored in arrival
+     * order.
      *
      * @param client the client key of the connection
-     * @param waitsFor equal for pending messages that can share an entry, and for all messages with immediate delivery
+     * @param waitsFor equal for delayed or half messages that can share an entry, and for all messages with immediate
+     *     delivery
      */
     record LaneKey(String client, int topicId, int queueId, long waitsFor) {}
 
@@ -85,8 +87,8 @@ final class SendBatcher {
     private final CommandProposer proposals;
     private final InstantSource clock;
 
-    // This object's lock guards the following fields and all lane state.
-    /** The lanes that have waiting sends or an entry in flight. */
+    // This object's lock guards the following fields and their contents.
+    /** The per-client, per-queue buffers (lanes) that have waiting sends or a log entry in flight. */
     private final Map<LaneKey, Lane> lanes = new HashMap<>();
 
     private long gatheredBytes;
@@ -97,8 +99,8 @@ final class SendBatcher {
     }
 
     /**
-     * Adds the messages to their lane, and proposes them unless they can wait for more. The caller must not hold a
-     * lock.
+     * Adds the messages to the buffer of their client and queue. They are proposed immediately, unless that buffer has
+     * a log entry in flight and can collect more. The caller must not hold a lock.
      */
     void add(LaneKey way, Producer producer, RequestPart share, long nowMillis) {
         Lane lane;
@@ -126,8 +128,8 @@ final class SendBatcher {
         private int inFlight;
 
         /**
-         * Whether an entry was lost with the leadership. The waiting sends then fail too, so that they are not stored
-         * before the retry of the lost entry.
+         * Whether a log entry failed because this replica lost its leadership. The waiting sends then fail too, so that
+         * they cannot overtake the retry of the failed sends.
          */
         private boolean interrupted;
 
@@ -171,7 +173,7 @@ final class SendBatcher {
         }
     }
 
-    /** The sends that will form one log entry. Not modified after removal from the lane. */
+    /** The sends that will form one log entry. Not modified once the entry is taken for proposal. */
     private static final class PendingEntry {
 
         private final Producer producer;

@@ -8,14 +8,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * The topics, or the consumer groups, that count toward one user's quota. A new name is reserved until its creation is
- * applied, so that concurrent requests cannot exceed the quota. Any thread: requests need the result at once.
+ * Counts the topics, or the consumer groups, toward one user's quota. A new name is reserved until its creation is
+ * applied, so that concurrent requests cannot exceed the quota. Thread-safe, because requests need the result
+ * synchronously.
  */
 final class CreationQuotaCounter {
 
     /**
-     * The minimum interval between listings. A listing visits all names of the broker group, so rejected requests must
-     * not repeat it each time.
+     * The minimum interval between recounts of the existing names. A recount visits all names of the broker group, so
+     * it must not run for every rejected request.
      */
     static final long LISTING_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -25,7 +26,10 @@ final class CreationQuotaCounter {
      */
     static final long RESERVATION_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    /** The time of the last request for each name that did not exist at the last listing. */
+    /**
+     * The reserved names, each with the time of its last request. A name is reserved if it did not exist at the last
+     * recount.
+     */
     private final Map<String, Long> reserved = new HashMap<>();
 
     private int existing;

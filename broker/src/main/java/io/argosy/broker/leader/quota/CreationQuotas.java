@@ -22,9 +22,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Adds the quotas on topics and consumer groups to the permission checks. Nothing records who created a topic or a
- * group, so a user's quota counts all that the user would be allowed to create (ADR 34). Retry and dead-letter topics
- * count as their consumer group. Any thread.
+ * Enforces the quotas on the number of topics and consumer groups, in addition to the permission checks. The broker
+ * does not record who created a resource, so a user's quota counts every resource that the user has the permission to
+ * create (ADR 34). Retry and dead-letter topics count as their consumer group. Thread-safe.
  */
 public record CreationQuotas(
         ClientAuthorizer rights,
@@ -59,7 +59,8 @@ public record CreationQuotas(
         }
         Supplier<Set<String>> listing = () -> namesOf(identity.get().user(), counted.resource());
         boolean fits = own.get().names(quota).reserve(counted.name(), limit, listing, nanoClock.getAsLong());
-        // An earlier request may have created the same name meanwhile, and thereby used up the quota.
+        // Check again whether the name is new: an earlier request may have just created it, and thereby used up the
+        // quota.
         return fits || !isNew(counted)
                 ? Optional.empty()
                 : Optional.of(

@@ -58,7 +58,10 @@ public final class UserQuota {
         return quota == Quota.TOPICS ? topics : groups;
     }
 
-    /** Rejects a new topic or consumer group. A retry does not help, so the status differs from {@link #reject}. */
+    /**
+     * Returns the error for a new topic or consumer group that would exceed the quota. Unlike the error of
+     * {@link #reject}, it is not retriable.
+     */
     BrokerError rejectCreation(Quota quota, String what) {
         count(quota).rejected().run();
         return new BrokerError(

@@ -28,7 +28,8 @@ public final class UserQuotaRegistry {
     private static final Logger log = LoggerFactory.getLogger(UserQuotaRegistry.class);
 
     /**
-     * The delay before a rejection that the client would retry immediately. A longer delay would hold too much memory.
+     * How long a quota rejection is delayed, to slow down clients that retry immediately. A longer delay would keep too
+     * many requests in memory.
      */
     public static final long REJECT_DELAY_NANOS = TimeUnit.SECONDS.toNanos(1);
 

@@ -5,7 +5,10 @@ import io.argosy.proto.v1.FilterSummary;
 import java.util.Arrays;
 import java.util.List;
 
-/** Reduces a consumer's filter to the bounded form in which the leader compares it with those of other members. */
+/**
+ * Reduces a consumer's filter to a summary of bounded size. The leader uses the summaries to compare the filters of a
+ * group's members.
+ */
 public final class FilterSummaries {
 
     /** Matches every message. */

@@ -13,17 +13,21 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The remoting consumers of one consumer group at one moment, divided into {@link MemberSet}s (ADR 36). Immutable.
+ * An immutable snapshot of the remoting consumers of one consumer group, divided into {@link MemberSet}s (ADR 36). The
+ * members of a set share the queues among themselves, and every set reads all queues.
  *
- * <p>A client divides the queues of each of its topics by the one member list that it gets. Members whose subscriptions
- * may match the same message are therefore in one set, so that no message is delivered twice. All other members are in
- * different sets, so that every set reads all queues. Broadcasting consumers divide nothing and are in no set.
+ * <p>A client computes its queues for all of its topics from the one member list that it gets. Members whose
+ * subscriptions may match the same message are therefore put in one set, so that no message is delivered twice. All
+ * other members are in different sets. Broadcasting consumers share no queues and are in no set.
  */
 final class GroupMembership {
 
     static final GroupMembership EMPTY = new GroupMembership(List.of());
 
-    /** Subscriptions are compared in pairs. A group with more distinct subscriptions is one set. */
+    /**
+     * The maximum number of distinct subscriptions that are compared, because the cost is quadratic. In a group with
+     * more, all members share the queues as one set.
+     */
     static final int SUBSCRIPTIONS_MAX = 16;
 
     private final List<RemotingGroupMember> members;
@@ -54,14 +58,19 @@ final class GroupMembership {
         sets.forEach(set -> set.ids().forEach(id -> setOfId.put(id, set)));
     }
 
-    /** @param parts one member set for each distinct subscription */
+    /**
+     * Merges the member sets whose subscriptions overlap or that have a member in common.
+     *
+     * @param parts one member set for each distinct subscription
+     */
     private static List<MemberSet> divide(List<MemberSet> parts) {
         if (parts.size() > SUBSCRIPTIONS_MAX) {
             return List.of(union(parts));
         }
         List<MemberSet> sets = new ArrayList<>();
         for (MemberSet part : parts) {
-            // A member has two subscriptions while a change of its subscription reaches the replicas.
+            // Sets with a common member are merged too. A member briefly has two subscriptions while its change of
+            // subscription reaches all replicas.
             Set<String> ids = Set.copyOf(part.ids());
             List<MemberSet> linked = new ArrayList<>(sets);
             linked.removeIf(set -> !set.overlaps(part) && set.ids().stream().noneMatch(ids::contains));

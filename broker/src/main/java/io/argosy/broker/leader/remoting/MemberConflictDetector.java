@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/** Finds the setup mistakes among the remoting consumers of a consumer group. */
+/** Finds misconfigurations among the remoting consumers of a consumer group. */
 final class MemberConflictDetector {
 
     private static final int CONFLICTS_MAX = 20;
@@ -22,7 +22,9 @@ final class MemberConflictDetector {
 
     private MemberConflictDetector() {}
 
-    /** Returns one pair of members for each mistake, the mistakes that lose messages first. */
+    /**
+     * Returns one example pair of members for each misconfiguration. Misconfigurations that lose messages come first.
+     */
     static List<MemberConflict> of(GroupMembership group) {
         List<RemotingGroupMember> members = group.members().stream()
                 .filter(member -> !member.isAssumed() && !member.mode().getBroadcasting())
@@ -48,7 +50,10 @@ final class MemberConflictDetector {
         return conflicts.stream().limit(CONFLICTS_MAX).toList();
     }
 
-    /** Finds clients that share a client ID: one client has only one connection to each replica. */
+    /**
+     * Finds different clients that use the same client ID. They show up as several connections to one replica, whereas
+     * a single client has only one.
+     */
     private static List<MemberConflict> sameIds(List<RemotingGroupMember> members) {
         Map<Connection, RemotingGroupMember> seen = new HashMap<>();
         Map<String, MemberConflict> byId = new LinkedHashMap<>();
@@ -63,7 +68,10 @@ final class MemberConflictDetector {
         return List.copyOf(byId.values());
     }
 
-    /** Returns at most one conflict per topic, by comparing each member of a set with its first member. */
+    /**
+     * Finds conflicts among members that share queues, by comparing each with the first member. Returns at most one
+     * conflict per topic.
+     */
     private static List<MemberConflict> withinSet(List<RemotingGroupMember> set) {
         Map<String, MemberConflict> byTopic = new TreeMap<>();
         RemotingGroupMember first = set.get(0);

@@ -20,7 +20,10 @@ import java.util.stream.Stream;
  */
 final class MemberFilterCombiner {
 
-    /** Filters of current members. A summary may be shortened, so filters are also recorded from pulls. */
+    /**
+     * The parsed filters of current members, by summary. They are also recorded from pull requests, because the summary
+     * of a long filter is truncated and cannot be parsed.
+     */
     private final Map<FilterSummary, MessageFilter> parsed = new ConcurrentHashMap<>();
 
     /** Forgets the filters that no member has any more. */
@@ -45,13 +48,15 @@ final class MemberFilterCombiner {
         }
         FilterSummary summary = FilterSummaries.of(new MessageSelector(own.isOfSql(), own.expression()));
         if (pushFilters(membership, topic, member -> member.id().equals(id)).noneMatch(summary::equals)) {
-            return own; // A pull consumer chooses the filter of each pull.
+            return own; // This is not a push consumer's subscribed filter. A pull consumer chooses a filter for each
+                        // pull, which is not extended.
         }
         parsed.putIfAbsent(summary, own);
         if (!own.isOfSql()) {
             return own;
         }
-        // A SQL92 filter overlaps every subscription to the topic, so all of these members are in the caller's set.
+        // The caller shares queues with every other subscriber of the topic, because a SQL92 filter may overlap any
+        // subscription.
         List<MessageFilter> others = pushFilters(
                         membership, topic, member -> !member.id().equals(id))
                 .filter(other -> !other.equals(summary))
@@ -72,7 +77,10 @@ final class MemberFilterCombiner {
                         Stream.ofNullable(member.subscription().filters().get(topic)));
     }
 
-    /** Returns nothing for an invalid filter, or for a long one that no pull has contained yet. */
+    /**
+     * Returns the filter with this summary. Empty if the filter is invalid, or if its summary is truncated and no pull
+     * request has supplied the full text yet.
+     */
     private Optional<MessageFilter> parse(FilterSummary summary) {
         if (FilterSummaries.isShortened(summary)) {
             return Optional.ofNullable(parsed.get(summary));
@@ -84,7 +92,7 @@ final class MemberFilterCombiner {
                             ? MessageFilter.ofSql(first.getText())
                             : MessageFilter.ofTags(first.getText())));
         } catch (IllegalFilterException e) {
-            return Optional.empty(); // The pulls of that member are rejected with this error.
+            return Optional.empty(); // The error is not lost: that member's own pulls are rejected with it.
         }
     }
 }

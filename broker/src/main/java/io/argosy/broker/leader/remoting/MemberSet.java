@@ -15,7 +15,10 @@ record MemberSet(List<String> ids, List<MemberSubscription> subscriptions) {
         subscriptions = List.copyOf(subscriptions);
     }
 
-    /** Returns whether a message may match both sets. This is never true for two of a group's current sets. */
+    /**
+     * Returns whether a message may match the subscriptions of both sets. Such sets are merged, so a group's final sets
+     * never overlap.
+     */
     boolean overlaps(MemberSet other) {
         return Math.max(subscriptions.size(), other.subscriptions.size()) > GroupMembership.SUBSCRIPTIONS_MAX
                 || subscriptions.stream()

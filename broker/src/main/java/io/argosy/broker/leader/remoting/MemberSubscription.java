@@ -12,7 +12,9 @@ import java.util.Map;
  */
 record MemberSubscription(Map<String, FilterSummary> filters) {
 
-    /** The maximum number of topics plus tags that are compared. A larger subscription overlaps all others. */
+    /**
+     * The maximum number of topics plus tags that are compared. A larger subscription is assumed to overlap all others.
+     */
     static final int SIZE_MAX = 256;
 
     MemberSubscription {
@@ -29,7 +31,10 @@ record MemberSubscription(Map<String, FilterSummary> filters) {
         return new MemberSubscription(filters);
     }
 
-    /** Returns false only if no message can match both subscriptions. Takes at most a few times {@link #SIZE_MAX} steps. */
+    /**
+     * Returns whether a message may match both subscriptions, and true if in doubt. Takes at most a few times
+     * {@link #SIZE_MAX} steps.
+     */
     boolean overlaps(MemberSubscription other) {
         return !isComparable()
                 || !other.isComparable()

@@ -13,12 +13,15 @@ import io.argosy.broker.state.topic.TopicView;
 import io.argosy.wire.name.ResourceNames;
 
 /**
- * Creates a topic under the conditions of a first send, but with the number of queues that
- * the producer asks for. It never changes an existing topic.
+ * Creates a topic at a producer's request, with the number of queues that the producer asks for. The same conditions
+ * apply as for auto-creation by a first send. It never changes an existing topic.
  */
 public record ProducerTopicCreator(PublishTopicResolver topics) implements TopicCreator {
 
-    /** All topics of a broker group share one queue limit, so only operators can create larger topics. */
+    /**
+     * The maximum number of queues that a producer may request. Only operators can create larger topics, because all
+     * topics of a broker group share one queue limit.
+     */
     static final int QUEUES_MAX = 64;
 
     @Override

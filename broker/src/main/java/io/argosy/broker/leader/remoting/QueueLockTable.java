@@ -36,7 +36,10 @@ public final class QueueLockTable implements ConsumerLocks {
     /** The maximum number of locks of all consumer groups; each takes about 200 bytes. */
     static final int LOCKS_MAX = 200_000;
 
-    /** A lock counts once more for each multiple of this length in its owner's client ID. */
+    /**
+     * Accounts for the memory of long client IDs: a lock counts as one more lock toward the limit for each this many
+     * characters of its owner's ID.
+     */
     private static final int SLOT_CHARS = 256;
 
     private static final long SWEEP_NANOS = Duration.ofMinutes(1).toNanos();
@@ -135,7 +138,7 @@ public final class QueueLockTable implements ConsumerLocks {
             List<Owner> holders = new ArrayList<>(owners.getOrDefault(key, List.of()));
             release(holders, expired);
             boolean renews = release(holders, owner -> owner.member.equals(caller.member));
-            // A consumer that has a queue keeps it, even if its user's share has shrunk since.
+            // A renewal always succeeds, even if the user is now over the limit on locks.
             if (!request.unlock()
                     && there.contains(i)
                     && holders.stream().noneMatch(excludes)
@@ -158,7 +161,10 @@ public final class QueueLockTable implements ConsumerLocks {
         owners.values().removeIf(List::isEmpty);
     }
 
-    /** Removes the chosen owners and frees their slots. Returns whether there were any. */
+    /**
+     * Removes the matching lock owners, which then no longer count toward the lock limit. Returns whether there were
+     * any.
+     */
     private static boolean release(List<Owner> holders, Predicate<Owner> chosen) {
         holders.stream().filter(chosen).forEach(owner -> owner.share.release(owner.slots()));
         return holders.removeIf(chosen);

@@ -25,29 +25,32 @@ import java.util.TreeSet;
 /**
  * Tracks the members of remoting consumer groups on the leader. Each consumer computes its queues from the member list
  * of its {@link MemberSet}, so all members of a set must see the same list. A member is alive while it has a pending
- * watch, and for {@link #IDLE_TIMEOUT} afterwards. Any thread may call the public methods; all other code runs on the timer
- * thread.
+ * watch (a long poll for membership changes), and for {@link #IDLE_TIMEOUT} afterwards. Any thread may call the public
+ * methods; all other code runs on the timer thread.
  */
 public final class RemotingGroupCoordinator implements GroupMembers {
 
-    /** How long a member stays in its group without a pending watch. */
+    /** How long a member stays in its group after its last long poll for membership changes has ended. */
     static final Duration IDLE_TIMEOUT = Duration.ofSeconds(5);
 
     /** How long a new leader waits for the members that the previous leader knew. */
     static final Duration GRACE_PERIOD = Duration.ofSeconds(5);
 
-    /** The maximum number of pending watches. Each member has one per replica. */
+    /** The maximum number of pending long polls for membership changes. Each member has one per replica. */
     private static final int WAITING_MAX = 50_000;
 
     /**
-     * The maximum number of member connections. A connection counts once more for each {@link #SLOT_CHARS} characters
-     * of its names.
+     * The maximum number of member connections. To account for memory, a connection counts once more for each
+     * {@link #SLOT_CHARS} characters of its names.
      */
     static final int CONNECTIONS_MAX = 50_000;
 
     private static final int SLOT_CHARS = 512;
 
-    /** Prefix of the connection of a member that only other members have reported. */
+    /**
+     * The prefix of a placeholder connection ID. It is used after a leader change, for a member that other members have
+     * reported but that has not reconnected yet.
+     */
     private static final String EARLIER = "earlier ";
 
     private static final long ANSWER_MARGIN_NANOS = Duration.ofMillis(500).toNanos();
@@ -145,7 +148,8 @@ public final class RemotingGroupCoordinator implements GroupMembers {
             return;
         }
         if (request.member().isEmpty() && !groups.containsKey(name) && timers.nanoTime() - settledNanos < 0) {
-            // A consumer that is missing from the list would stop reading. After an error, it keeps its queues.
+            // Return an error instead of an incomplete member list. A consumer keeps its queues after an error, but
+            // stops reading if it is missing from the list.
             completion.reject(new BrokerError(
                     ErrorCode.HA_NOT_AVAILABLE, "the new leader does not know the members yet; try again"));
             return;
@@ -154,7 +158,8 @@ public final class RemotingGroupCoordinator implements GroupMembers {
         if (request.member().isEmpty()
                 && group.membership.isDivided()
                 && group.membership.idOf(context.client()).isEmpty()) {
-            // The client keeps its queues after an error. With the list of another set, it would drop them.
+            // It is not known yet with which members the caller shares queues. Return an error, after which the client
+            // keeps its queues; a wrong member list would make it drop them.
             completion.reject(new BrokerError(
                     ErrorCode.HA_NOT_AVAILABLE, "the consumer has not sent a heartbeat yet; try again"));
             return;
@@ -185,7 +190,10 @@ public final class RemotingGroupCoordinator implements GroupMembers {
         ended.forEach(Group::end);
     }
 
-    /** One connection of a member. It exists while a watch is pending, and between two watches. */
+    /**
+     * One connection of a member. It exists during the member's long polls for membership changes, and in the short
+     * gaps between them.
+     */
     private static final class MemberConnection {
         final String member;
         final RemotingGroupMember details;
@@ -194,7 +202,7 @@ public final class RemotingGroupCoordinator implements GroupMembers {
         private final ByteBudget share;
         private final int slots;
 
-        /** Charges the connection to its user's share of the connection limit, until {@link #release}. */
+        /** Counts the connection toward its user's connection limit, until {@link #release}. */
         MemberConnection(String connection, RemotingGroupMember details, ByteBudget share) {
             this.member = details.id();
             this.details = details;
@@ -210,10 +218,10 @@ public final class RemotingGroupCoordinator implements GroupMembers {
         }
     }
 
-    /** A watch that waits for a change of the members. Compared by identity. */
+    /** A long poll that waits for a change of the group's members. Compared by identity. */
     private static final class PendingWatch {
         final String connection;
-        /** The member whose list the call gets; empty if the caller is unknown. */
+        /** The caller's member ID, which selects the member list to return; empty if the caller is unknown. */
         final String caller;
 
         final List<String> known;
@@ -257,7 +265,8 @@ public final class RemotingGroupCoordinator implements GroupMembers {
         void addAssumed(String user, RemotingGroupMember member) {
             ByteBudget share = connectionSlots.of(user);
             String connection = EARLIER + member.id();
-            // An older leader gave a broadcasting consumer the list of all members, whose mode may differ.
+            // Ignore the members that a broadcasting consumer reports. Leaders of older versions gave it the list of
+            // all members, who may not be broadcasting.
             if (!member.mode().getBroadcasting()
                     && !share.isFull()
                     && !connections.containsKey(connection)
@@ -372,7 +381,10 @@ public final class RemotingGroupCoordinator implements GroupMembers {
             }
         }
 
-        /** Removes the connection of a cancelled watch: the member has disconnected or unregistered. */
+        /**
+         * Removes a member's connection after its long poll was cancelled, which means that the member has disconnected
+         * or unregistered.
+         */
         private void onCancelled(PendingWatch call) {
             MemberConnection place = connections.get(call.connection);
             if (leave(call) && place != null) {

@@ -23,7 +23,10 @@ record RemotingGroupMember(
                 request.address());
     }
 
-    /** Returns a member that shared queues with this one under the previous leader, and has not called yet. */
+    /**
+     * Returns a placeholder for a member that shared queues with this one under the previous leader, and has not
+     * contacted the new leader yet.
+     */
     RemotingGroupMember assumed(String peerId) {
         return new RemotingGroupMember(peerId, "", subscription, mode, 0, "");
     }

@@ -26,15 +26,20 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The consumer groups that have remoting consumers now, as {@link RemotingGroupCoordinator} publishes them for other threads. The state
- * of a group is in the leader's memory, and is dropped with its last member, or once the commits of its sets have expired. Any thread.
+ * A thread-safe view of the consumer groups that currently have remoting consumers, which
+ * {@link RemotingGroupCoordinator} updates. A group's state is in the leader's memory. It is dropped when the last
+ * member has left and the remembered commits have expired.
  *
- * <p>A group stores one offset per queue, but each {@link MemberSet} reads the queue at its own pace. The stored offset
- * is the lowest one that any set has committed, so a set that restarts skips nothing.
+ * <p>Members with non-overlapping subscriptions form separate {@link MemberSet}s, each of which reads a queue at its
+ * own pace. The group stores only one offset per queue. That offset is the lowest that any set has committed, so a set
+ * that restarts skips nothing.
  */
 public final class RemotingGroupRegistry implements RemotingConsumerCoordinator {
 
-    /** How long the commit of a set holds back the stored offset. Running clients commit every 5 seconds. */
+    /**
+     * How long the last commit of one {@link MemberSet} keeps the group's stored offset from advancing past it. Running
+     * clients commit every 5 seconds.
+     */
     static final Duration COMMIT_RETENTION = Duration.ofMinutes(10);
 
     private record Commit(MemberSet set, long offset, long atNanos) {}
@@ -42,7 +47,10 @@ public final class RemotingGroupRegistry implements RemotingConsumerCoordinator 
     private static final class Group {
         volatile GroupMembership membership = GroupMembership.EMPTY;
 
-        /** The last commit of each set, the newest first. Only for queues that several sets have read. */
+        /**
+         * The last commit of each {@link MemberSet} by queue, newest first. Only queues that several sets have read are
+         * included.
+         */
         final Map<GroupQueueKey, List<Commit>> commits = new ConcurrentHashMap<>();
 
         final Map<GroupQueueKey, Long> pulled = new ConcurrentHashMap<>();
@@ -78,7 +86,8 @@ public final class RemotingGroupRegistry implements RemotingConsumerCoordinator 
         if (group.commits.isEmpty()) {
             groups.remove(name);
         } else {
-            // A set that restarts as a whole must not fall back to the stored offset, which may be another set's.
+            // Keep the commits for a while, so that restarting members resume at their own offset. The group's stored
+            // offset may be that of slower members with another subscription.
             group.expiry = timers.schedule(COMMIT_RETENTION.toNanos(), () -> groups.remove(name, group));
         }
     }
@@ -124,7 +133,7 @@ public final class RemotingGroupRegistry implements RemotingConsumerCoordinator 
                 .toList();
     }
 
-    /** Returns the setup mistakes among the group's remoting consumers. */
+    /** Returns the misconfigurations among the group's remoting consumers. */
     public List<MemberConflict> conflicts(String name) {
         return MemberConflictDetector.of(membership(name));
     }
@@ -141,7 +150,7 @@ public final class RemotingGroupRegistry implements RemotingConsumerCoordinator 
         return group(queue.group()).map(group -> group.pulled.get(queue)).orElse(0L);
     }
 
-    /** Forgets the offsets of all sets in a queue, because an operator has set the group's offset. */
+    /** Discards the commits that are remembered for a queue, because an operator has reset the group's offset. */
     public void reset(GroupQueueKey queue) {
         group(queue.group()).ifPresent(group -> {
             group.commits.remove(queue);
@@ -149,7 +158,10 @@ public final class RemotingGroupRegistry implements RemotingConsumerCoordinator 
         });
     }
 
-    /** Forgets the offsets of all sets in some topics, because an operator has deleted the group's offsets there. */
+    /**
+     * Discards the commits that are remembered for some topics, because an operator has deleted the group's offsets
+     * there.
+     */
     public void forget(String name, IntPredicate topicIds) {
         group(name).ifPresent(group -> group.commits.keySet().removeIf(queue -> topicIds.test(queue.topicId())));
     }
@@ -205,7 +217,10 @@ public final class RemotingGroupRegistry implements RemotingConsumerCoordinator 
         return group == null ? own : group.peerFilters.filterOfPull(group.membership, caller.client(), topic, own);
     }
 
-    /** Every set reads the retry topic, and clients pass all of its messages to their listener without filtering. */
+    /**
+     * The broker must filter retries, because members with different subscriptions share one retry topic, and clients
+     * pass all of its messages to their listener unfiltered.
+     */
     @Override
     public boolean isRetryOfOthers(CallContext caller, String name, StoredMessage stored) {
         GroupMembership membership = membership(name);

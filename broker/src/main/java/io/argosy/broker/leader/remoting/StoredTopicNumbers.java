@@ -6,7 +6,7 @@ import io.argosy.broker.state.topic.TopicCatalog;
 import io.argosy.broker.state.topic.TopicView;
 import java.util.Optional;
 
-/** The numbers of the topics that this replica has applied, for offset IDs. */
+/** Maps the topics of this replica's applied state to the numbers that identify them in offset message IDs. */
 public record StoredTopicNumbers(String brokerGroup, TopicCatalog topics, FeatureLevel features)
         implements TopicNumbers {
 

@@ -4,22 +4,25 @@ import io.argosy.wire.route.HandleBrokerGroupParser;
 import java.util.Optional;
 
 /**
- * The numbers that identify topics in offset message IDs. A number is the topic ID, shifted by a hash of the
- * broker group's name: a topic often has the same ID in two broker groups, and the offset ID of a message in one must
- * not find a message in the other. Any thread.
+ * Maps topics to the numbers that identify them in offset message IDs. A number is the topic ID, shifted by a hash of
+ * the broker group's name. The shift is needed because a topic often has the same ID in two broker groups, and a
+ * message ID from one must not resolve to a message in the other. Thread-safe.
  */
 public interface TopicNumbers {
 
-    /** The topic is not known here, or its ID is too large. */
+    /** The number for a topic that this replica does not know, or whose ID is too large. */
     int UNKNOWN = 0;
 
     /** Numbers range from 1 to this value. */
     int MAX = 0xEFFF;
 
-    /** Whether all replicas can read the position layouts that have a topic number or mark a ticket. */
+    /**
+     * Returns whether all replicas support the newer offset message IDs, which include a topic number or identify a
+     * delayed or half message.
+     */
     boolean areEnabled();
 
-    /** @param topic by its full name */
+    /** Returns the number of the topic with this full name. */
     int numberOf(String topic);
 
     /** The full name of the topic; empty if this broker group has no such topic. */

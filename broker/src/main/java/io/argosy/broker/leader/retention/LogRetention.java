@@ -40,29 +40,35 @@ public final class LogRetention implements WriteGate {
 
     private static final Logger log = LoggerFactory.getLogger(LogRetention.class);
 
-    /** A trim by size shrinks the log to this far below the threshold that triggered it. */
+    /**
+     * When the log is trimmed for size, it shrinks to this fraction of its capacity below the threshold that triggered
+     * the trim.
+     */
     private static final double MARGIN = 0.05;
 
     private static final double MARGIN_HARD = 0.25;
 
     /**
-     * The largest share of the log that one trim deletes. If another program filled the disk, it may free that space
-     * again.
+     * The largest fraction of the log that one trim deletes. The limit protects against another program filling the
+     * disk only temporarily.
      */
     private static final double ONE_TRIM_MAX = 0.5;
 
-    /** Writes resume only this far below the rejection threshold, to avoid flapping. */
+    /**
+     * After sends were rejected for lack of space, they resume only once usage is this far below the threshold, to
+     * avoid flapping.
+     */
     private static final double REOPEN_MARGIN = 0.02;
 
     /**
-     * The limit on pending messages rewritten before one trim, as a share of the maximum log size. It bounds log growth
-     * before segments are deleted.
+     * Limits the delayed and half messages that are copied to the state store before one trim, as a fraction of the
+     * maximum log size. The copies pass through the log, so they make it grow before any segment is deleted.
      */
     private static final double KEPT_SHARE_MAX = 0.04;
 
     private static final long KEPT_BYTES_MAX = 256L << 20;
 
-    /** The log grows by at most this share of its maximum between two checks, whatever the write rate. */
+    /** The fraction of its maximum size by which the log may grow before another retention check is triggered. */
     private static final double CHECK_SHARE = 0.01;
 
     private static final int PROBE_BYTES = 64 << 10;
@@ -85,8 +91,8 @@ public final class LogRetention implements WriteGate {
     private volatile List<FullTopic> full = List.of();
     private volatile boolean proposing;
     /**
-     * Whether the last trim stopped early at pending messages. If so, the next check continues without waiting for the
-     * age interval.
+     * Whether the last trim stopped early at delayed or half messages that were not copied to the state store yet. If
+     * so, the next check continues the trim without waiting for the age interval.
      */
     private volatile boolean stoppedShort;
 
@@ -200,8 +206,8 @@ public final class LogRetention implements WriteGate {
     }
 
     /**
-     * Runs the leader's age check now, unless one has run since the given time. Call it on the thread of
-     * {@link #check}.
+     * Deletes expired messages now, unless the leader has already checked for them since the given time. Call it on the
+     * thread of {@link #check}.
      *
      * @return whether all messages that had expired at that time are deleted
      */
@@ -244,10 +250,10 @@ public final class LogRetention implements WriteGate {
     }
 
     /**
-     * Deletes the segments below both the committed trim index and the flushed state. If space is short, flushes the
-     * state first.
+     * Deletes the log segments that are no longer needed: those below both the committed trim index and the flushed
+     * state's index. If space is short, flushes the state first.
      *
-     * @return whether the deletion point advanced; only the next check sees the freed space
+     * @return whether more entries can now be deleted than before; only the next check sees the freed space
      */
     private boolean dropTrimmed(RaftStatus status, double share) {
         long trimIndex = queues.trimIndex();
@@ -275,8 +281,8 @@ public final class LogRetention implements WriteGate {
         if (ageIsDue) {
             nextAgeCheckMillis = now + config.ageInterval().toMillis();
         }
-        // Topics with a shorter retention expire messages by the trim's timestamp, even if the trim index does not
-        // advance.
+        // If topics have different retentions, a trim is needed even when no log entry can be deleted, because its
+        // timestamp expires the messages of the topics with shorter retention.
         boolean floorsMove = ageIsDue
                 && topics.retentions(now)
                         .filter(range -> !range.shortest().equals(range.longest()))
@@ -307,7 +313,8 @@ public final class LogRetention implements WriteGate {
         long excessBytes = status.logBytes() - (long) (down * logBytesMax);
         long oneTrimMax = Math.max((long) (ONE_TRIM_MAX * status.logBytes()), segmentBytes);
         long index = messageLog.trimIndexToFree(Math.min(excessBytes + segmentBytes, oneTrimMax));
-        // If the previous trim dropped its segments in the meantime, the excess would be deleted a second time.
+        // Do not trim if the log has shrunk meanwhile. The previous trim has then just freed space, and the computed
+        // excess is out of date.
         return raft.status().logBytes() < status.logBytes() ? 0 : index;
     }
 
@@ -338,8 +345,8 @@ public final class LogRetention implements WriteGate {
 
     private void propose(long nowMillis, long upToIndex, double share) {
         proposing = true;
-        // Saved messages also use log space. Stop saving when the log is full: the reserve is for acknowledgements and
-        // the trim.
+        // Dead-lettering messages before the trim also uses log space. Stop when the log is full, because the remaining
+        // space is reserved for acknowledgements and the trim itself.
         lastChance.beforeTrim(
                 attempted.deletedBy(upToIndex, nowMillis),
                 () -> closed.isPresent(),

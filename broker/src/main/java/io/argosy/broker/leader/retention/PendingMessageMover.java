@@ -40,8 +40,8 @@ public record PendingMessageMover(
     private static final long ENTRY_BYTES = 2 << 20;
 
     /**
-     * The maximum expanded size of a batch that is copied whole. A batch is applied at once, so a larger one is copied
-     * as single messages.
+     * The size limit for copying a compact batch as a whole, measured after conversion to individual messages. The
+     * state machine converts the whole batch in one step, so a larger batch is copied message by message instead.
      */
     private static final long BATCH_SINGLES_BYTES_MAX = 32 << 20;
 
@@ -122,7 +122,8 @@ public record PendingMessageMover(
         /** Adds the message, or returns false if it must wait for the next command. */
         boolean add(PendingMessage message) {
             boolean sameEntry = message.logIndex() == readingIndex;
-            // Never split a compact batch: each part could be smaller than the batch while their sum is larger.
+            // Never split a compact batch across commands. Each part on its own could look cheaper to copy as
+            // individual messages, while all parts together are larger than the batch.
             if ((bytes >= bytesMax || stateBytes >= ENTRY_BYTES) && !(sameEntry && compact.isPresent())) {
                 clearUpTo = message.logIndex() - 1;
                 return false;

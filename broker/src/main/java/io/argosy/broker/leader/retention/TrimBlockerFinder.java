@@ -59,8 +59,8 @@ record TrimBlockerFinder(
     }
 
     /**
-     * Returns the group with the lowest offset in the queue. A group that reads the topic but has not started this
-     * queue counts as offset 0.
+     * Returns the consumer group with the lowest offset in the queue. A group that reads the topic but has not started
+     * this queue counts as offset 0.
      */
     private static Optional<FirstUnreadOffset> slowest(Map<String, Map<Integer, Long>> offsets, int queueId) {
         return offsets.entrySet().stream()

@@ -62,7 +62,10 @@ public record ClientDescription(
                 clientId, user, type, group, topics, program, replica, silent, 0, how, Duration.ZERO);
     }
 
-    /** Returns a copy whose ages are increased by the time. */
+    /**
+     * Returns a copy as of a later time, with the durations since the last activity and since the departure increased
+     * accordingly.
+     */
     ClientDescription later(Duration time) {
         return new ClientDescription(
                 clientId,

@@ -39,12 +39,12 @@ import java.util.stream.Collectors;
 
 /**
  * The clients that this replica knows: those connected to it and, on the leader, those that other replicas report. This
- * is soft state, so a new leader treats unknown clients as alive for a grace period. Thread-safe.
+ * state is not replicated, so a new leader treats unknown clients as alive for a grace period. Thread-safe.
  *
  * <p>Clients are identified by their {@link ClientKey}; operators see the client IDs.
  *
- * <p>Subscriptions are charged to the working memory. If it is exhausted, a client's subscriptions stay unknown, and
- * the client is assumed to accept any message.
+ * <p>Subscriptions count against the leader's memory budget. If it is exhausted, a client's subscriptions stay unknown,
+ * and the client is assumed to accept any message.
  */
 public final class ClientRegistry implements ClientActivityListener, ClientLiveness {
 
@@ -75,12 +75,14 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
     static final Duration REPORT_REFRESH = EXPIRY.dividedBy(2);
 
     /**
-     * The size limit for the topic lists in one report, which the leader parses on a network thread. Later reports
-     * carry the rest.
+     * The size limit for the topic lists in one report to the leader, because the leader parses it on a network thread.
+     * Lists that do not fit are sent in later reports.
      */
     private static final int LISTS_BYTES_MAX = 1 << 20;
 
-    /** Maximum number of invalid filters that are listed. Operators see the rest after they have fixed these. */
+    /**
+     * The maximum number of invalid filters that are listed. Operators see further ones after they have fixed these.
+     */
     static final int INVALID_MAX = 20;
 
     private final LongSupplier nanoClock;
@@ -89,7 +91,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
     private final DepartedClients departures = new DepartedClients();
     /** The clients by {@link ClientKey}. */
     private final ConcurrentHashMap<String, TrackedClient> clients = new ConcurrentHashMap<>();
-    /** Maps a client ID to the newest {@link ClientKey} that has this ID and a user. */
+    /** Maps a client ID to the newest {@link ClientKey} of an authenticated client with that ID. */
     private final ConcurrentHashMap<String, String> withUser = new ConcurrentHashMap<>();
     /** The number of known clients of each user. */
     private final ConcurrentHashMap<String, Integer> ofUsers = new ConcurrentHashMap<>();
@@ -160,7 +162,10 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         /** Whether the current type, group and subscriptions still have to be reported to the leader. */
         volatile boolean unreported = true;
 
-        /** The activity time in the last report that included the type, group and subscriptions. */
+        /**
+         * The client's last activity time as of the last report to the leader that included its type, group and
+         * subscriptions.
+         */
         volatile long reportedSeenNanos;
 
         /**
@@ -437,8 +442,8 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
     }
 
     /**
-     * Returns whether a live client with a user has this bare client ID. Leases from before the user was created, or
-     * from a leader of an older version, name only the ID but belong to that client.
+     * Returns whether a live, authenticated client has this client ID. Some leases name only the ID without the user,
+     * but still belong to that client: those from before the user was created, or from a leader of an older version.
      */
     private boolean isAliveWithUser(String clientId) {
         String key = withUser.get(clientId);
@@ -657,11 +662,15 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         });
     }
 
-    /** Returns whether the state of a disconnected client is resolved, and notifies the listeners if it is gone. */
+    /**
+     * Decides whether a disconnected client is gone, and notifies the listeners if so. Returns false while the client
+     * may still reconnect.
+     */
     private boolean isResolved(String clientId, long nowNanos) {
         TrackedClient client = clients.get(clientId);
-        // Forwarding streams end when the leader changes, while their clients stay alive. Activity from before a
-        // disconnect may be reported slightly after it.
+        // A disconnect is ignored if it predates this leader, because forwarding streams end on a leader change while
+        // their clients stay alive. Later activity counts only after a margin, because earlier activity may be reported
+        // slightly late.
         if (client == null
                 || !client.connections.isEmpty()
                 || client.seenNanos - client.disconnectedNanos > REPORTED_LATE_NANOS
@@ -692,8 +701,8 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
     }
 
     /**
-     * Maps a client ID to all keys with that ID. Reports of older replicas have no users, so they apply to each such
-     * client.
+     * Returns a lookup from a client ID to all client keys with that ID. It is needed because replicas of older
+     * versions report no users, so their reports apply to every client with the ID.
      */
     private Function<String, List<String>> keysById() {
         Map<String, List<String>> keys = clients.keySet().stream().collect(Collectors.groupingBy(ClientKey::clientId));

@@ -50,7 +50,8 @@ public final class QueueAssignmentCoordinator implements QueueAssignments {
     /**
      * Access to the replicated consumer groups.
      *
-     * @param hasAllSharers whether earlier leaders also assigned queues only to groups that are in the log
+     * @param hasAllSharers whether the feature level guarantees that earlier leaders recorded each group in the log
+     *     before assigning queues to it
      */
     public record ConsumerGroupAccess(
             Supplier<List<String>> names, BooleanSupplier hasAllSharers, GroupCreator creation) {}
@@ -74,7 +75,9 @@ public final class QueueAssignmentCoordinator implements QueueAssignments {
     private final Map<GroupTopicName, QueueRebalancer> rebalancers = new HashMap<>();
     private boolean leading;
     private long term;
-    /** Tests whether live members of a group may own queues of a topic that an earlier leader assigned. */
+    /**
+     * Tests whether live members of a group may still own queues of a topic, which an earlier leader assigned to them.
+     */
     private BiPredicate<String, TopicView> sharedBefore = (group, topic) -> false;
 
     public QueueAssignmentCoordinator(
@@ -180,7 +183,8 @@ public final class QueueAssignmentCoordinator implements QueueAssignments {
             return Optional.of("the broker group has " + readersOfAllMax
                     + " consumers that share topics already, which is the limit: close some");
         }
-        // Once half of the slots are used, a user may not hold more slots than remain free.
+        // Keep one user from taking all member slots: once half are used, a user may not hold more slots than remain
+        // free.
         if (!user.isEmpty()
                 && all >= free
                 && rebalancers.values().stream()

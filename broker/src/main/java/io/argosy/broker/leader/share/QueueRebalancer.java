@@ -64,7 +64,10 @@ final class QueueRebalancer {
     private final Runnable whenEmpty;
     private final SortedMap<String, Member> members = new TreeMap<>();
     private int queueCount;
-    /** Whether all members that own a queue are known. */
+    /**
+     * Whether all members that own a queue are known. After a leader change, this is false until they have polled or
+     * timed out.
+     */
     private boolean settled;
 
     private Map<String, BitSet> plan = Map.of();
@@ -210,7 +213,10 @@ final class QueueRebalancer {
         members.forEach((name, member) -> update(name, member, taken));
     }
 
-    /** Responds to a waiting member if its assignment differs from the queues that it reported. */
+    /**
+     * Responds to a member's waiting request if the member's assignment differs from the queues that it reported as
+     * held.
+     */
     private void update(String name, Member member, BitSet taken) {
         if (member.waiting.isPresent()) {
             BitSet othersRead = (BitSet) taken.clone();

@@ -3,20 +3,25 @@ package io.argosy.broker.leader.timer;
 import java.util.function.LongSupplier;
 
 /**
- * Decides how much of a backlog of due messages may be proposed now. Used on one thread.
+ * Paces the delivery of a backlog of due delayed messages, so that it does not crowd out producers. Used on one thread.
  *
- * <p>Releases are limited by a window of bytes in flight, which is refilled only when half of it is free, so that one
- * scan of the index serves many entries. While producers send, the window is smaller. Once it is full, releases then
- * wait until it is empty and pause for as long as that took, so sends have the log to themselves half of the time.
+ * <p>The bytes in flight to the log are limited. More messages are admitted only when half of the limit is free, so
+ * that one scan of the index serves many entries.
+ *
+ * <p>While producers send, the limit is lower. When it is reached, delivery waits until nothing is in flight, and then
+ * pauses for as long as that took. Producers thus have the log to themselves half of the time.
  */
 final class DelayedDeliveryPacer {
 
     static final long WINDOW_BYTES = 8 << 20;
 
-    /** The window while producers send. It bounds the releases that can precede a send in the log. */
+    /**
+     * The limit on the bytes of due messages in flight while producers are sending. It bounds how long a send can wait
+     * behind them in the log.
+     */
     static final long SHARED_WINDOW_BYTES = 2 << 20;
 
-    /** Bounds the pause, so that producers that saturate the log cannot starve releases. */
+    /** The maximum pause in the delivery of due messages, so that producers that saturate the log cannot starve it. */
     static final long PAUSE_MILLIS_MAX = 25;
 
     /** Producers count as idle when no send was noticed for this long. */
@@ -34,7 +39,11 @@ final class DelayedDeliveryPacer {
     private long drainStartMillis;
     private long pauseEndMillis;
 
-    /** @param sendCount grows with each send request of a producer */
+    /**
+     * Creates the pacer.
+     *
+     * @param sendCount a counter of send requests, which shows whether producers are active
+     */
     DelayedDeliveryPacer(LongSupplier sendCount) {
         this.sendCount = sendCount;
     }
@@ -66,7 +75,7 @@ final class DelayedDeliveryPacer {
         return full || draining || pauseMillis(nowMillis) > 0 ? 0 : windowBytes - inFlightBytes;
     }
 
-    /** Returns the rest of the current pause, or 0. */
+    /** Returns the remaining duration of the current pause, or 0. */
     long pauseMillis(long nowMillis) {
         return remaining(pauseEndMillis - nowMillis, PAUSE_MILLIS_MAX);
     }

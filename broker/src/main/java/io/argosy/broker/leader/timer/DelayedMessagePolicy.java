@@ -51,8 +51,8 @@ public record DelayedMessagePolicy(
     }
 
     /**
-     * Returns whether the message must be stored as pending. A delivery time in the past still counts until the clock
-     * has been checked.
+     * Returns whether the message must be stored for later delivery instead of being enqueued now. Until the clock skew
+     * check has run, this is true even for a delivery time in the past, because the clock may be wrong.
      */
     public boolean waits(EnqueueCondition until, long nowMillis) {
         return !(until instanceof EnqueueCondition.Time time)
@@ -60,7 +60,7 @@ public record DelayedMessagePolicy(
                 || !clockIsCompared.getAsBoolean();
     }
 
-    /** Returns the error if the broker currently accepts no pending messages at all. */
+    /** Returns an error if the broker currently rejects all delayed and half messages. */
     Optional<BrokerError> closed() {
         Optional<String> lacks = features.whyDisabled(Feature.DELAY);
         if (lacks.isPresent()) {

@@ -12,7 +12,10 @@ import io.argosy.broker.state.command.CancelPendingMessage;
 import io.argosy.broker.state.pending.PendingMessageTable.CancelResult;
 import java.time.InstantSource;
 
-/** Recalls delayed messages at the leader. The order in the log decides between a recall and the delivery. */
+/**
+ * Recalls (cancels) delayed messages at the leader. If a recall races with the delivery, whichever is first in the log
+ * wins.
+ */
 public record DelayedMessageRecaller(
         CommandProposer proposals, TopicAccessChecker uses, DelayedMessagePolicy delays, InstantSource clock)
         implements DelayedMessages {

@@ -28,16 +28,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Moves delayed messages into their queues when they are due, while this replica is the leader. A release entry names
- * its messages and has no effect if an earlier leader has already released them. Runs on its own thread, which reads
- * the state store and the log.
+ * Moves delayed messages into their queues when they are due, while this replica is the leader. The log entry that
+ * enqueues (releases) them lists their IDs, so it has no effect if an earlier leader has already done so. Runs on its
+ * own thread, which reads the state store and the log.
  */
 public final class DelayedMessageScheduler implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(DelayedMessageScheduler.class);
 
     private static final int SCAN_MAX = 8192;
-    /** The minimum scan size, because the due messages may be much smaller than the average pending message. */
+    /**
+     * The minimum number of messages per scan. The estimate of how many messages fit uses the average size of all
+     * pending messages, and the due ones may be much smaller.
+     */
     private static final int SCAN_MIN = 256;
 
     private static final long RETRY_MILLIS = 100;
@@ -146,7 +149,8 @@ public final class DelayedMessageScheduler implements AutoCloseable {
         boolean leads = leadership.view().self();
         if (leads != leading) {
             leading = leads;
-            // A snapshot may have added messages without a call of held().
+            // Scan from the beginning, because a snapshot may have added delayed messages without notifying this
+            // scheduler.
             scanStart = BEGINNING;
             comparisonsLeft = COMPARISONS_MAX;
         }
@@ -197,7 +201,8 @@ public final class DelayedMessageScheduler implements AutoCloseable {
     }
 
     /**
-     * Estimates how many messages fit into the free bytes, so that a scan does not visit many that it cannot release.
+     * Estimates how many due messages fit into the free bytes, so that a scan does not visit many more than can be
+     * enqueued now.
      */
     private long messagesThatFit(long freeBytes) {
         PendingMessageTable.Totals totals = waiting.totals();
@@ -205,7 +210,7 @@ public final class DelayedMessageScheduler implements AutoCloseable {
         return Math.max(SCAN_MIN, Math.min(SCAN_MAX, freeBytes / DelayedDeliveryPacer.charge(1, averageBytes)));
     }
 
-    /** Proposes the release of the due messages, and returns the first one that did not fit into the free bytes. */
+    /** Proposes to enqueue the due messages, and returns the first one that did not fit into the free bytes. */
     private Optional<DueTicket> release(List<DueTicket> due, long freeBytes, long nowMillis) {
         PendingEnqueueBatcher releases = new PendingEnqueueBatcher(nowMillis, this::propose);
         List<DueTicket> over = new ArrayList<>();
@@ -233,7 +238,7 @@ public final class DelayedMessageScheduler implements AutoCloseable {
                 continue;
             }
             if (found.isEmpty()) {
-                continue; // The message was released since the scan.
+                continue; // The message was already enqueued after the scan found it.
             }
             PendingMessage message = found.get();
             inFlight.add(next);
@@ -254,8 +259,8 @@ public final class DelayedMessageScheduler implements AutoCloseable {
     }
 
     /**
-     * Schedules a retry of unreadable messages. Called only after a scan has reached the present, so that they cannot
-     * starve later messages.
+     * Schedules a retry of the messages whose log entries were unreadable. Called only after a scan has covered all due
+     * messages, so that the retries cannot starve later messages.
      */
     private void goBackLater() {
         if (firstUnread.isPresent() && !goesBack) {

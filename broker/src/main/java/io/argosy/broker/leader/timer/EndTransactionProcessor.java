@@ -19,8 +19,8 @@ import java.util.function.ObjIntConsumer;
 
 /**
  * Ends the transactions of a producer's request at the leader: checks the permissions, passes each transaction to
- * {@link TransactionResolver} and collects the outcomes. A half message may stay unreadable for a long time, so its commit
- * fails separately unless the request contains nothing else.
+ * {@link TransactionResolver} and collects the outcomes. If a half message is unreadable, only its own commit fails,
+ * because the problem may last long. The whole request fails only if it contains nothing else.
  */
 public record EndTransactionProcessor(TransactionResolver ends, TopicAccessChecker uses) implements Transactions {
 
@@ -42,7 +42,7 @@ public record EndTransactionProcessor(TransactionResolver ends, TopicAccessCheck
                     ErrorCode.BAD_REQUEST,
                     "a request must contain either ends or runs, and each run must contain tickets");
         }
-        // The counter publishes the results to the thread that delivers the last one.
+        // The atomic counter makes all results visible to the thread that stores the last one.
         EndResult[] results = new EndResult[(int) count];
         AtomicInteger open = new AtomicInteger(results.length);
         ObjIntConsumer<EndResult> collect = (ended, number) -> {

@@ -4,8 +4,9 @@ import io.argosy.broker.log.EditableMessage;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The time after a half message was stored during which no transaction status check is sent. A producer with a slow
- * local transaction extends it in the message, so every leader computes the same time.
+ * Computes the check immunity of a half message: the time after it was stored during which no transaction status check
+ * is sent. A producer with a slow local transaction can extend this time with a message property, so every leader
+ * computes the same value.
  */
 final class TransactionCheckImmunity {
 
@@ -34,7 +35,7 @@ final class TransactionCheckImmunity {
         try {
             return Long.parseLong(text.strip());
         } catch (NumberFormatException e) {
-            return 0; // RocketMQ accepts such a message, too.
+            return 0; // Ignore the invalid value, as RocketMQ does.
         }
     }
 }

@@ -126,7 +126,8 @@ public final class TransactionCheckScheduler
         }
         long nextMillis = progress.nextMillis();
         try {
-            // Progress knows the check immunity only after a producer of the topic has connected.
+            // A message can ask for a later first check. Read that from the message, because the tracker learns it only
+            // after a producer of the topic has connected.
             nextMillis = Math.max(
                     nextMillis,
                     bodies.withBytes(half)
@@ -145,7 +146,7 @@ public final class TransactionCheckScheduler
                     + TransactionCheckImmunity.millisOf(
                             EditableMessage.parse(half.bytes().duplicate()));
         } catch (IOException e) {
-            return half.dueMillis() + FIRST_MILLIS; // Building the check logs the failure.
+            return half.dueMillis() + FIRST_MILLIS; // The parse error is logged later, when the status check is built.
         }
     }
 
@@ -178,7 +179,8 @@ public final class TransactionCheckScheduler
     }
 
     private void give(ClientReport report, List<ProducerQuestion> questions) {
-        // An older replica reports neither its producers nor its deliveries, so it gets every check every 30 s.
+        // A replica of an older version reports neither its producers nor which checks it delivered, so it gets every
+        // status check every 30 s.
         Stream<TopicView> asked = report.getTellsAsked()
                 ? report.getProducerTopicsList().stream().flatMap(name -> topics.topic(name).stream())
                 : topics.all().stream();

@@ -18,9 +18,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /**
- * Tracks the number of status checks and the next check time of open transactions. It stores tickets, never messages. A
- * topic is scanned only when one of its producers is connected, so a transaction without a producer uses no memory. One
- * thread modifies this object; any thread may call {@link #progress}.
+ * Tracks the number of status checks and the next check time of open transactions. It stores only the IDs (tickets) of
+ * half messages, never their bodies. A topic is scanned only when one of its producers is connected, so a transaction
+ * without a producer uses no memory. One thread modifies this object; any thread may call {@link #progress}.
  */
 final class TransactionCheckTracker {
 
@@ -28,8 +28,9 @@ final class TransactionCheckTracker {
     static final int TRANSACTION_BYTES = 256;
 
     /**
-     * The maximum number of transactions of one topic that wait in memory for their first check. Later ones stay in the
-     * store, so that a producer with a long check immunity does not take the memory that other topics need.
+     * The maximum number of transactions of one topic that wait in memory for their first status check. Later ones stay
+     * in the store, so that a producer that asks for a late first check does not take the memory that other topics
+     * need.
      */
     static final int IMMUNE_MAX = 2000;
 
@@ -47,7 +48,10 @@ final class TransactionCheckTracker {
         volatile long nextMillis;
         /** Whether a replica has taken the status check and has not yet confirmed its delivery to a producer. */
         boolean given;
-        /** The end of the check immunity; 0 if there is none or it has expired. */
+        /**
+         * The time before which the producer wants no status check (check immunity); 0 if there is none or it has
+         * passed.
+         */
         volatile long immuneUntilMillis;
 
         OpenTransaction(long ticket, Topic topic, LeaderMemoryBudget.Account charged) {
@@ -104,11 +108,11 @@ final class TransactionCheckTracker {
     }
 
     /**
-     * Passes the half messages of these topics that are due for a status check to the taker. Unchecked transactions
+     * Passes the half messages of these topics that are due for a status check to the callback. Unchecked transactions
      * come first, so that each gets its first check before any gets its second.
      *
      * @param patienceMillis the time after which a message is offered again, unless {@link #checkSent} is called first
-     * @param taker returns false when it accepts no more messages
+     * @param taker the callback, which returns false when it accepts no more messages
      */
     void offerDue(Set<Integer> topicIds, long patienceMillis, Predicate<PendingMessage> taker) {
         long nowMillis = clock.millis();
@@ -133,10 +137,11 @@ final class TransactionCheckTracker {
     }
 
     /**
-     * Stops at a half message whose user has used up its share, and removes that topic from {@code wanted}, so that the
-     * next scan gets past the topic's backlog.
+     * Offers the transactions that are due for their first status check. The scan stops at a half message whose user
+     * has reached the memory limit. It then removes that topic from {@code wanted}, so that the next scan gets past the
+     * topic's backlog.
      *
-     * @return false if the taker has enough
+     * @return false if the callback accepts no more messages
      */
     private boolean offerNew(
             Map<Integer, Topic> wanted, long nowMillis, long againMillis, Predicate<PendingMessage> taker) {
@@ -253,8 +258,8 @@ final class TransactionCheckTracker {
     }
 
     /**
-     * Defers the status check until the given time. Most such transactions end much earlier, so the transaction is
-     * revisited at the usual interval to free its memory.
+     * Defers the status check until the given time. The transaction is still revisited at the usual check interval,
+     * because it will probably end much earlier and its memory can then be freed.
      */
     void postpone(long ticket, long untilMillis) {
         OpenTransaction open = byTicket.get(ticket);

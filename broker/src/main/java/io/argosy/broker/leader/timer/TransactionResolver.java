@@ -34,8 +34,9 @@ import org.slf4j.LoggerFactory;
  * The first resolution in the log wins: for some minutes, the same resolution can be retried and the opposite one is
  * rejected. Thread-safe.
  *
- * <p>A lone request is processed immediately. While the maximum number of rounds is in flight, requests wait for the
- * next round and then share log entries, which are the main cost of ending a transaction.
+ * <p>Requests are proposed in batches, called rounds, because log entries are the main cost of ending a transaction. A
+ * lone request starts a round immediately. While the maximum number of rounds is in flight, requests wait and then
+ * share the next one.
  */
 public final class TransactionResolver {
 
@@ -94,7 +95,8 @@ public final class TransactionResolver {
 
     /** Commits or rolls back one transaction for a client or an operator. Thread-safe. */
     public void end(RecallHandle id, boolean commit, Consumer<EndResult> answer) {
-        // In this broker group, the same ticket would identify a different transaction.
+        // Reject an ID from another broker group, because its ticket (the half message's number) would identify a
+        // different transaction in this one.
         if (!id.brokerGroup().equals(brokerGroup)) {
             answer.accept(EndResult.ELSEWHERE);
             return;
@@ -118,8 +120,8 @@ public final class TransactionResolver {
     }
 
     /**
-     * Ends transactions with consecutive tickets. If the range commits a whole compact batch, the batch is enqueued
-     * unchanged.
+     * Ends the transactions of a range of half messages with consecutive IDs (tickets). If the range commits a whole
+     * compact batch, the batch is enqueued unchanged.
      *
      * @param answer called once per transaction, with its index in the range
      */
@@ -174,8 +176,8 @@ public final class TransactionResolver {
                     .flatMap(first -> bodies.batch(first.logIndex()).compact())
                     .filter(batch -> batch.count() == run.count());
         } catch (RuntimeException e) {
-            // Retention may have moved the messages to the state store. Otherwise each transaction hits this error
-            // again and reports it.
+            // Fall back to ending each transaction separately. That succeeds if retention has moved the messages to the
+            // state store, and otherwise reports this error.
             log.debug("a batch cannot be released unchanged ticket={}", run.firstTicket(), e);
             return Optional.empty();
         }
@@ -206,7 +208,10 @@ public final class TransactionResolver {
         private final Map<Decision, List<Consumer<EndResult>>> unanswered;
         private final long nowMillis = clock.millis();
         private final PendingBodyReadPass reads = new PendingBodyReadPass(bodies);
-        /** The number of entries without an outcome, plus one until the round has proposed all its entries. */
+        /**
+         * The number of this batch's log entries that have no outcome yet. It is one higher until all entries are
+         * proposed, so that it cannot reach zero early.
+         */
         private final AtomicInteger open = new AtomicInteger(1);
 
         Round(Map<Decision, List<Consumer<EndResult>>> ends) {
@@ -284,7 +289,7 @@ public final class TransactionResolver {
             try {
                 task.run();
             } catch (PendingMessageReader.UnreadableException e) {
-                answer(decision, EndResult.UNREADABLE); // Logged once for the round.
+                answer(decision, EndResult.UNREADABLE); // The error is logged once for the whole batch of transactions.
             } catch (StoreClosedException e) {
                 answer(decision, EndResult.OUTCOME_UNKNOWN);
             } catch (RuntimeException e) {

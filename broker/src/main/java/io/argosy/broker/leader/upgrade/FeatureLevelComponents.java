@@ -2,5 +2,7 @@ package io.argosy.broker.leader.upgrade;
 
 import io.argosy.broker.state.feature.FeatureLevel;
 
-/** The feature level components of a replica: the level in effect, the operator's hold, and the automatic upgrade. */
+/**
+ * The feature level components of a replica: the level in effect, the operator's cap on it, and the automatic upgrade.
+ */
 public record FeatureLevelComponents(FeatureLevel level, FeatureLevelHold hold, FeatureLevelUpgrader rise) {}

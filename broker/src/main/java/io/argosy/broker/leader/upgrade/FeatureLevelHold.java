@@ -11,9 +11,9 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 
 /**
- * The feature level that this replica advertises: the highest that it supports, or a lower one while an operator wants
- * to keep a rollback possible. The hold is stored in a file in the data directory, because the log cannot store it
- * until the level has risen.
+ * Determines the feature level that this replica advertises. It is the highest supported level, unless an operator has
+ * capped it (a hold) to keep a rollback possible. The cap is stored in a file in the data directory, because storing it
+ * in the log would itself need a higher feature level.
  */
 public final class FeatureLevelHold {
 
@@ -28,7 +28,7 @@ public final class FeatureLevelHold {
     }
 
     /**
-     * Loads the hold from the data directory.
+     * Loads the operator's cap on the feature level from the data directory.
      *
      * @throws IOException if the file exists but is unreadable or does not contain a number
      */

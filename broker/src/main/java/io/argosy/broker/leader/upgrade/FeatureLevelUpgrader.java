@@ -60,7 +60,10 @@ public final class FeatureLevelUpgrader {
     private final LongSupplier nanoClock;
 
     private final Queue<CompletableFuture<Outcome>> requests = new ConcurrentLinkedQueue<>();
-    /** The number of replicas that are being added, and whose level the current polling round does not include. */
+    /**
+     * The number of replicas that are being added to the group. Their feature levels are not covered by the current
+     * poll of the members.
+     */
     private final AtomicInteger joiningReplicas = new AtomicInteger();
     /** The level that is proposed but not yet committed, or 0. A new replica must already support it. */
     private volatile int proposed;
@@ -254,8 +257,8 @@ public final class FeatureLevelUpgrader {
                 risesIn = Optional.of(Duration.ofNanos(leftNanos));
             }
         }
-        // The log must be committed up to the start of the round. Otherwise a pending membership change could add an
-        // unpolled replica.
+        // Require all entries from before the poll to be committed. Otherwise a pending membership change could add a
+        // replica whose level was not polled.
         if (next.isPresent() && status.commitIndex() >= over.lastIndex()) {
             raise(next.getAsInt());
         } else if (next.isEmpty()) {

@@ -21,14 +21,15 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * The audit log: numbers operator actions and retains the newest events of each bucket. The applier thread writes; any
- * thread may read.
+ * The audit log, which numbers and stores operator actions. Events are grouped into buckets, and each bucket retains
+ * only its newest events, so that one kind of event cannot evict another. The applier thread writes; any thread may
+ * read.
  *
- * <p>Events in the first layout have no bucket, and only other such events evict them.
+ * <p>Events in the old format have no bucket, and only other such events evict them.
  */
 public final class AuditLog implements CommandApplier {
 
-    /** The number of audit events without a bucket that are retained. */
+    /** The number of retained audit events in the old format, which predates the separate retention per bucket. */
     public static final int KEPT = 10_000;
 
     private static final byte[] PREFIX = "change:".getBytes(StandardCharsets.US_ASCII);
@@ -50,13 +51,16 @@ public final class AuditLog implements CommandApplier {
     public record AuditEvent(long number, long millis, ByteBuffer note, Optional<ByteBuffer> outcome) {}
 
     private final PendingWrites rows = new PendingWrites(Family.META);
-    /** The audit event numbers in each bucket, oldest first. */
+    /**
+     * The audit event numbers in each bucket, oldest first. A bucket is a category of events with its own retention
+     * limit.
+     */
     private final Map<String, Deque<Long>> buckets = new HashMap<>();
 
     private final Set<Long> inBuckets = new HashSet<>();
     private final StateStore store;
     private long last;
-    /** The number of the newest audit event that has no bucket. */
+    /** The number of the newest audit event in the old format, which has no retention bucket. */
     private long lastUnbucketed;
 
     /** Loads the persisted state from the store. */

@@ -3,10 +3,10 @@ package io.argosy.broker.state.command;
 import java.nio.ByteBuffer;
 
 /**
- * The command that cancels a delayed message or rolls back a half message. If the message's outcome record has expired,
- * the command removes that record instead.
+ * The command that cancels a delayed message or rolls back a half message. The state remembers for a while how such a
+ * message ended. If that record has expired, the command removes the record instead.
  *
- * @param ticket the ticket that identifies the pending message
+ * @param ticket the ID of the pending message
  * @param topicId the message's target topic
  */
 public record CancelPendingMessage(long timestampMillis, long ticket, int topicId) implements Command {

@@ -5,7 +5,7 @@ import java.nio.ByteBuffer;
 /**
  * A state machine command: the payload of a COMMAND log entry. Every payload begins with a header of
  * {@link #HEADER_BYTES} bytes: {@link Kind#code()}, the layout version of that kind, and the timestamp (big endian).
- * The package documentation specifies the rest for each kind.
+ * The package documentation specifies the body of each kind.
  */
 public interface Command {
 
@@ -31,7 +31,10 @@ public interface Command {
         CONFIGURE(8),
         /** Stores delayed or half messages, which are enqueued later. */
         HOLD(9),
-        /** Enqueues messages atomically with the state change that causes it. Unused codes are reserved. */
+        /**
+         * Enqueues messages atomically with the event that causes this, such as the end of a delay or a transaction
+         * commit. Unused codes are reserved.
+         */
         RELEASE(10),
         /** Deletes a consumer group and its progress. */
         DELETE_GROUP(12),
@@ -39,7 +42,10 @@ public interface Command {
         CONFIGURE_GROUP(13),
         /** Cancels a delayed message, or rolls back a half message. */
         WITHDRAW(14),
-        /** Removes the expired outcome records of canceled, rolled-back or committed messages. */
+        /**
+         * Removes the expired records that remember whether a delayed or half message was canceled, rolled back or
+         * committed.
+         */
         FORGET(15),
         /** Stores the filters of a consumer group, so that they still apply while its consumers are offline. */
         KEEP_FILTERS(16),
@@ -55,7 +61,7 @@ public interface Command {
         DELETED_GROUP(21),
         /** Copies pending messages into the state store before their log entries are trimmed. */
         KEEP(22),
-        /** Enqueues all messages of a {@link #HOLD_COMPACT} entry. */
+        /** Enqueues all delayed or half messages that a {@link #HOLD_COMPACT} entry has stored. */
         RELEASE_COMPACT(24),
         /** Stores a compact batch of delayed or half messages, which are enqueued later. */
         HOLD_COMPACT(25),
@@ -88,8 +94,8 @@ public interface Command {
     Kind kind();
 
     /**
-     * Returns the leader's clock at proposal, in epoch milliseconds. The entry time is this value, clamped so that it
-     * never decreases.
+     * Returns the leader's clock at proposal, in epoch milliseconds. The state machine clamps this value so that its
+     * time never decreases.
      */
     long timestampMillis();
 

@@ -22,7 +22,10 @@ public record ConditionalEnqueue(long timestampMillis, Cause cause, PublishBatch
     private static final byte ATOMIC_SEND = 5;
     private static final byte REDRIVE_TO_GROUP = 6;
 
-    /** The position of the encoded cause, which follows the header, the number of parts and the part's kind. */
+    /**
+     * The byte position of the encoded {@link Cause} in the payload. It follows the header, a part count (2 bytes) and
+     * the kind of cause (1 byte).
+     */
     private static final int SUBJECT_POSITION = HEADER_BYTES + 3;
 
     /** The reason for enqueuing the messages, which is also the precondition of the command. */
@@ -65,10 +68,10 @@ public record ConditionalEnqueue(long timestampMillis, Cause cause, PublishBatch
     }
 
     /**
-     * The cause for pending messages whose delivery time has come or whose transaction commits. Only messages that are
-     * still pending are enqueued.
+     * The cause for delayed messages whose delivery time has come, or half messages whose transaction commits. Only
+     * messages that are still pending are enqueued.
      *
-     * @param tickets the ticket of each message
+     * @param tickets the ID of each pending message
      */
     public record PendingDue(List<Long> tickets) implements Cause {
         public PendingDue {
@@ -120,8 +123,9 @@ public record ConditionalEnqueue(long timestampMillis, Cause cause, PublishBatch
     }
 
     /**
-     * A dead-letter message returns to its topic for one consumer group. The target is stored here and not in the
-     * message, so that a client can neither forge it nor copy it to another topic with the message's properties.
+     * The cause for redriving a dead-letter message to its topic, for one consumer group only. The target group is
+     * stored in the command and not in the message's properties, so that a client can neither forge it nor copy it to
+     * another topic.
      *
      * @param targetGroup the only consumer group that receives the message
      * @param deadLetter the message in the dead-letter queue, whose lease must still be valid
@@ -141,8 +145,8 @@ public record ConditionalEnqueue(long timestampMillis, Cause cause, PublishBatch
     }
 
     /**
-     * The target queue of the next {@code count} messages of an atomic send. Targets take the entry's messages in
-     * order.
+     * One target queue of an atomic send. The entry's messages are assigned to the targets in order, and this target
+     * gets the next {@code count} of them.
      */
     public record QueueTarget(int topicId, int queueId, int count) {}
 
@@ -239,7 +243,8 @@ public record ConditionalEnqueue(long timestampMillis, Cause cause, PublishBatch
     }
 
     /**
-     * Returns the only consumer group that may receive the messages of a command of any kind; empty if all groups may.
+     * Returns the consumer group to which a redrive restricts the command's messages; empty if all groups may receive
+     * them. Accepts a command of any kind.
      */
     public static Optional<String> targetGroupOf(ByteBuffer payload) {
         if (Command.kindOf(payload) != Kind.RELEASE
@@ -249,7 +254,9 @@ public record ConditionalEnqueue(long timestampMillis, Cause cause, PublishBatch
         return Optional.of(((RedriveToGroup) decode(payload).cause()).targetGroup());
     }
 
-    /** Returns the publish command nested in a release payload, or the payload itself for other command kinds. */
+    /**
+     * Returns the PUBLISH command that is nested in a RELEASE payload, or the payload itself for other command kinds.
+     */
     public static ByteBuffer publishPayload(ByteBuffer payload) {
         Kind kind = Command.kindOf(payload);
         if (kind == Kind.RELEASE_COMPACT) {

@@ -71,8 +71,9 @@ public record ConsumerGroupSettings(
     }
 
     /**
-     * Returns whether the group backs off when all messages fail. By default it does, unless it has its own attempt
-     * limit, which promises dead-lettering after that many attempts.
+     * Returns whether delivery to the group slows down when its consumers fail on every message. This is the default,
+     * unless the group has its own attempt limit, because it then expects dead-lettering after exactly that many
+     * attempts.
      */
     public boolean waitsIfAllFail() {
         return ifAllFail.map(AllFailPolicy.WAIT::equals).orElse(attempts.isEmpty());

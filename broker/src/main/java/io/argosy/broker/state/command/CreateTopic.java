@@ -24,7 +24,10 @@ public record CreateTopic(
 
     public static final Duration RETENTION_DEFAULT = Duration.ofDays(3);
 
-    /** The maximum number of queues per topic. More are never needed, because consumers can share a queue. */
+    /**
+     * The maximum number of queues per topic. More are never needed, because several consumers can read one queue in
+     * parallel.
+     */
     public static final int QUEUE_COUNT_MAX = 1 << 16;
 
     private static final byte VERSION = 1;

@@ -5,10 +5,10 @@ import java.nio.ByteBuffer;
 import java.util.stream.LongStream;
 
 /**
- * The command that enqueues all messages of a {@link StorePendingCompact} entry in their original compact batch. As with
- * {@link ConditionalEnqueue}, only messages that are still pending are enqueued.
+ * The command that enqueues all delayed or half messages of a {@link StorePendingCompact} entry in their original
+ * compact batch. As with {@link ConditionalEnqueue}, only messages that are still pending are enqueued.
  *
- * @param firstTicket the ticket of the first message; the other tickets are consecutive
+ * @param firstTicket the ID of the first pending message; the other IDs are consecutive
  */
 public record EnqueuePendingCompact(long timestampMillis, long firstTicket, CompactBatch batch) implements Command {
 

@@ -5,10 +5,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The command that removes the outcome records of canceled, rolled-back or committed messages. It applies only to
- * records that have expired.
+ * The command that removes the records that remember whether a delayed or half message was canceled, rolled back or
+ * committed. It applies only to records that have expired.
  *
- * @param tickets the tickets that identify the formerly pending messages
+ * @param tickets the IDs of the formerly pending messages
  */
 public record ExpirePendingOutcomes(long timestampMillis, List<Long> tickets) implements Command {
 

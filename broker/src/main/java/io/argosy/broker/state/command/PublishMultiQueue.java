@@ -7,7 +7,7 @@ import java.util.List;
 
 /**
  * The command that publishes small compact batches to several queues of one topic in one log entry. Each batch is
- * deduplicated and stored independently. Message ordinals run through the whole entry.
+ * deduplicated and stored independently. The messages are numbered consecutively across all batches of the entry.
  *
  * @param batches batches without delivery times or message groups, with at most 65,535 messages in total
  */

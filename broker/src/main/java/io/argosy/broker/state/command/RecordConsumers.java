@@ -5,7 +5,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 
-/** Sets or deletes consumer records (docs/adr/0035), from feature level 14 on. The package describes the layout. */
+/**
+ * The command that sets or deletes consumer records: facts about pull and remoting consumers that must survive a
+ * failover (docs/adr/0035). It needs feature level 14. The package documentation specifies the layout.
+ */
 public record RecordConsumers(long timestampMillis, List<Change> changes) implements Command {
 
     /** The maximum number of changes in one command. */
@@ -14,7 +17,7 @@ public record RecordConsumers(long timestampMillis, List<Change> changes) implem
     /**
      * An update or deletion of one consumer record.
      *
-     * @param owner the user whose share of the table the record counts against
+     * @param owner the user that the record counts against. A full table evicts from the user with the most records.
      * @param value the new value; 0 deletes the record regardless of its owner
      */
     public record Change(String owner, UUID digest, long value) {}

@@ -7,9 +7,9 @@ package io.argosy.broker.state.command;
  */
 public final class SettingsTimestamp {
     /**
-     * The modification time of the settings that a topic was explicitly created with. They override the defaults of an
-     * auto-created topic but lose to any later change, because a topic may be created again while the broker group that
-     * has it is unresponsive.
+     * The modification time given to the settings of an explicitly created topic. The value is low, so that they
+     * override only the defaults of an auto-created topic and never an operator's change. This matters if a topic is
+     * created again while the broker group that has it is unresponsive.
      */
     public static final long CREATION = 1;
 
@@ -26,12 +26,12 @@ public final class SettingsTimestamp {
     }
 
     /**
-     * Returns the modification time of a restored topic or consumer group that replaces another of the same name. The
-     * result is later than the times of both, so that a broker group that still has the replaced one cannot overwrite
-     * the restored settings.
+     * Returns the modification time for the settings of a restored topic or consumer group that replaces another of the
+     * same name. The result is later than the times of both, so that a broker group that still has the replaced one
+     * cannot overwrite the restored settings.
      *
-     * @param requested the time in the command. For a topic it is the same in all broker groups: their retentions may
-     *     differ, and with equal times the longest wins
+     * @param requested the time in the command. For a topic it is the same in all broker groups, so that the longest
+     *     retention wins if their retentions differ.
      */
     public static long ofReplacement(long own, long replaced, long requested) {
         return Math.max(Math.max(own, replaced) + 1, requested);

@@ -18,8 +18,8 @@ public record SettingsVersion(UUID cluster, int era, String home, long version) 
             .thenComparingLong(SettingsVersion::version);
 
     /**
-     * Returns whether this version supersedes the other. Settings with another cluster id win only with a higher era,
-     * which means that an operator has chosen between the two.
+     * Returns whether this version supersedes the other. Settings with another cluster id win only if their era (epoch)
+     * is higher, which means that an operator has chosen between the two.
      */
     public boolean isNewerThan(SettingsVersion other) {
         return cluster.equals(other.cluster) ? ORDER.compare(this, other) > 0 : era > other.era;

@@ -4,8 +4,8 @@ import io.argosy.wire.batch.CompactBatch;
 import java.nio.ByteBuffer;
 
 /**
- * The equivalent of {@link StorePending} for a compact batch. Each message's ticket consists of the entry's log index and the
- * message's ordinal.
+ * The command that stores a compact batch of delayed or half messages, as {@link StorePending} does for individual
+ * messages. Each message's ID (ticket) consists of the entry's log index and the message's position in the batch.
  *
  * @param user the sender, or empty if unknown; only this user's producers receive transaction status checks
  * @param topic the topic name that the producer used, which transaction status checks send back to it

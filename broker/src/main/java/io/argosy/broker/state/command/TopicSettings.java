@@ -121,7 +121,10 @@ public record TopicSettings(
                 whenFull, retention, type, permission, queueCount, groupQueues, changedMillis, deletedUntilMillis, old);
     }
 
-    /** Returns whether any setting is present that all broker groups of the topic share. */
+    /**
+     * Returns whether these settings include any value that is synchronized between the broker groups that host the
+     * topic.
+     */
     public boolean hasShared() {
         return whenFull.isPresent() || retention.isPresent() || permission.isPresent();
     }

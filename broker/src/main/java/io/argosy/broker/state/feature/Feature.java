@@ -33,14 +33,15 @@ public enum Feature {
     AUDIT(7, "audit of changes"),
 
     /**
-     * Separate audit log buckets for each kind of action and each user, so that one cannot evict the events of another.
+     * The audit log has a separate retention limit for each kind of action and each user, so that one cannot evict the
+     * events of another.
      */
     AUDIT_ROOMS(8, "audit with room for each user"),
 
     /** Removing a consumer group's progress for a single topic. */
     FORGET_TOPIC(8, "groups that forget a topic"),
 
-    /** The log records which user a client that holds messages belongs to. */
+    /** Leases in the log identify a client by its user as well as its client ID. */
     USERS_OF_CLIENTS(8, "clients that belong to users"),
 
     /** The log records the reason that a consumer gave for a negative acknowledgement. */
@@ -77,8 +78,8 @@ public enum Feature {
     BATCH_VERSION_2(9, "batches that wait or keep an order"),
 
     /**
-     * A batch with newer message ids is never treated as a duplicate, so a restored topic can keep its producers'
-     * deduplication state.
+     * Batch deduplication also compares message ids, and never treats a batch with newer ids as a duplicate. A restored
+     * topic can therefore keep its producers' deduplication state.
      */
     REPETITIONS_BY_ID(10, "repetitions known by their ids"),
 
@@ -100,7 +101,10 @@ public enum Feature {
     /** One log entry holds the small batches of many queues, and one row of the queue index holds several batches. */
     MULTI_QUEUE_ENTRIES(14, "log entries with batches for many queues"),
 
-    /** The log records broadcast groups, groups with connected pull consumers, and the topics that clients read. */
+    /**
+     * The log records facts that must survive a failover: which groups broadcast, which have connected pull consumers,
+     * and which topics clients read.
+     */
     CONSUMER_RECORDS(14, "facts about pull and remoting consumers that survive a failover");
 
     /** The feature level of the original format, which has no optional features. */

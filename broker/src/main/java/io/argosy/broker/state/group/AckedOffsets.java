@@ -32,7 +32,7 @@ public final class AckedOffsets {
         return base;
     }
 
-    /** Returns the estimated heap size of the offsets above the base. */
+    /** Returns the estimated heap size of the acknowledgements above the lowest unacknowledged offset. */
     long bytes() {
         return above.bytes();
     }
@@ -74,7 +74,7 @@ public final class AckedOffsets {
         return end == Long.MAX_VALUE ? above.size() - above.count(0, first) : above.count(first, end);
     }
 
-    /** Returns the bitmap words of a chunk above the base; empty if no bit is set. */
+    /** Returns one fixed-size chunk of the bitmap of acknowledged offsets; empty if no bit is set. */
     Optional<long[]> chunk(long number) {
         return above.chunk(number);
     }

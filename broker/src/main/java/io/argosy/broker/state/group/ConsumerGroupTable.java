@@ -41,10 +41,10 @@ import java.util.stream.Stream;
 
 /**
  * The consumer groups and their progress, as applied on this replica. The state is held in memory and persisted with
- * each apply batch.
+ * each batch of applied entries.
  *
  * <p>Only the applier thread writes. Readers, such as a new leader or admin requests, copy data under the same lock.
- * Queuing their reads to the applier would make them wait for its disk writes.
+ * They do not run on the applier thread, because they would then have to wait for its disk writes.
  */
 public final class ConsumerGroupTable implements ConsumerGroupViews, CommandApplier {
 
@@ -65,12 +65,16 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     private final QueueOffsetRanges ends;
     private final BooleanSupplier ackTimeoutsOn;
     private int lastGroupId;
-    /** The id of the first group that was created with acknowledgement timeouts on; 0 if there is none. Ids ascend. */
+    /**
+     * The id of the first consumer group created after the acknowledgement timeout feature was enabled; 0 if there is
+     * none. Groups with lower ids predate the feature.
+     */
     private int firstAtLevel11;
     /** The lowest valid receipt handle nonce for consumer groups created from now on. */
     private long handlesFrom;
 
-    // Counts from the start of this process, so applying an entry must not depend on it.
+    // The number of settings changes since this process started. It differs between replicas, so applying an entry must
+    // not depend on it.
     private long settingsChanges;
     /** The most recently deleted consumer groups, each with the modification time of its settings. */
     private final Map<String, Long> deletions = new LinkedHashMap<>();
@@ -206,8 +210,8 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     }
 
     /**
-     * Returns whether to copy a consumer group's settings from another broker group. A deletion reaches broker groups
-     * one at a time, so a copy from one that still has the consumer group must not recreate it here.
+     * Returns whether to copy a consumer group's settings from another broker group. The copy must not recreate a
+     * consumer group that was just deleted locally and that the other broker group has not deleted yet.
      */
     public synchronized boolean shouldCopy(String name, ConsumerGroupSettings theirs, long nowMillis) {
         return groups.containsKey(name)
@@ -216,8 +220,8 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     }
 
     /**
-     * Returns whether the consumer group exists here only because its settings were copied from another broker group.
-     * An operator may still be about to create it.
+     * Returns whether the consumer group exists only because its settings were copied from another broker group. An
+     * operator's request to create it in this broker group may still be on its way.
      */
     public synchronized boolean isOnlyCopied(String name) {
         Group group = groups.get(name);
@@ -478,8 +482,8 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
             }
         }
         for (QueueChange change : command.changes()) {
-            // The leader may have proposed this change before it saw the topic's deletion. Applying it would leak the
-            // progress forever.
+            // Ignore changes for a deleted topic, which the leader may have proposed before it saw the deletion. Such
+            // progress would never be removed.
             if (topicExists.test(change.queue().topicId())) {
                 AppliedQueue queue = queue(change.queue());
                 queue.apply(change.change(), entryTimeMillis, ends);
@@ -558,7 +562,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     }
 
     /**
-     * Returns whether the group has consumed messages that are still retained, and would receive them again if its
+     * Returns whether the group has consumed messages that are still retained. It would receive them again if its
      * progress were deleted.
      */
     public boolean consumedRetained(String name) {
@@ -764,8 +768,8 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     private static final class AppliedQueue {
 
         /**
-         * The maximum number of chunks to delete individually. More are deleted as a range, which slows store reads
-         * until the next compaction.
+         * The maximum number of rows of the acknowledgement bitmap to delete individually. More are deleted as a range,
+         * which slows store reads until the next compaction.
          */
         private static final int DELETED_ONE_BY_ONE_MAX = 64;
 
@@ -805,7 +809,8 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
             if (change instanceof ProgressChange.Acked acked) {
                 long end = acked.first() + acked.count();
                 touch(acked.first(), end, AckedOffsets.CHUNK_OFFSETS, dirtyChunks);
-                // The range may cover millions of offsets, so mark only the lease blocks that exist in the store.
+                // The range may cover millions of offsets, so mark only those rows of leases as changed that exist in
+                // the store.
                 dirtyBlocks.addAll(storedBlocks.subSet(blockOf(acked.first()), true, blockOf(end), true));
             } else if (change instanceof ProgressChange.Leased leased) {
                 touch(
@@ -843,11 +848,13 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
             long baseChunk = base / AckedOffsets.CHUNK_OFFSETS;
             NavigableSet<Long> passed = storedChunks.headSet(baseChunk, false);
             if (passed.size() > DELETED_ONE_BY_ONE_MAX) {
-                // One message stayed unacknowledged for a long time while millions of later ones were acknowledged.
+                // Many bitmap rows are obsolete, so delete them as a range. This happens when one message stayed
+                // unacknowledged while millions of later ones were acknowledged.
                 ConsumerProgressStore.deleteChunksBelow(batch, key, baseChunk);
                 passed.clear();
             }
-            // Include the chunk and block that contain the base, because the base can advance into the middle of them.
+            // Also rewrite the bitmap row and the lease row that contain the lowest unacknowledged offset, because that
+            // offset can advance into the middle of a row.
             dirtyChunks.addAll(storedChunks.headSet(baseChunk, true));
             dirtyBlocks.addAll(storedBlocks.headSet(base / ConsumerProgressStore.LEASE_BLOCK_OFFSETS, true));
             for (long number : dirtyChunks) {

@@ -23,11 +23,12 @@ import java.util.TreeMap;
 import java.util.UUID;
 
 /**
- * The facts about pull and remoting consumers that survive a failover: a bounded table of numbers, whose meaning only
- * the leader layer knows (docs/adr/0035). A full table evicts the oldest record of the owner with the most records, so
- * one user cannot displace the others. The applier thread writes; any thread reads one record under the lock.
+ * Stores facts about pull and remoting consumers that must survive a failover. It is a bounded map from a hash (digest)
+ * to a number, which only the leader layer interprets (docs/adr/0035). The applier thread writes; any thread reads one
+ * record under the lock.
  *
- * <p>The digest alone identifies a record. Its owner is the user who last changed it.
+ * <p>A record's owner is the user who last changed it. A full table evicts the oldest record of the owner with the most
+ * records, so one user cannot displace the others.
  *
  * <p>A record is stored in {@link Family#META} under {@code consumer:}, its digest (16) and its owner (UTF-8). The
  * value is the number (8) and the record's position in the order of eviction (8).

@@ -73,12 +73,15 @@ public record Lease(
         return autoRenew() && attemptKey != 0;
     }
 
-    /** Returns this lease in a form that a lost connection or a failover does not shorten. */
+    /**
+     * Returns this lease marked as received by its consumer, so that a lost connection or a failover no longer shortens
+     * it.
+     */
     public Lease confirmed() {
         return new Lease(attempt, visibleAtMillis, nonce, clientId, 0, kind, failure);
     }
 
-    /** Returns this lease, confirmed and lasting at least until the given time. */
+    /** Returns this lease marked as received by its consumer, and extended at least until the given time. */
     public Lease renewed(long untilMillis) {
         return new Lease(attempt, Math.max(visibleAtMillis, untilMillis), nonce, clientId, 0, Kind.RENEWABLE, failure);
     }
@@ -98,12 +101,14 @@ public record Lease(
         return nonce < 0;
     }
 
-    /** Returns whether the lease is stale and its message is before the offset that the group was reset to. */
+    /** Returns whether an offset reset moved the group past this message while a consumer was processing it. */
     public boolean isSkipped() {
         return isStale() && attempt == 0;
     }
 
-    /** Returns the nonce in the consumer's receipt handle, even if the lease is stale. */
+    /**
+     * Returns the nonce in the consumer's receipt handle, even if an offset reset has since marked the lease as stale.
+     */
     public long handleNonce() {
         return Math.abs(nonce);
     }

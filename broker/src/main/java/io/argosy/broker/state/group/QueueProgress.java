@@ -62,7 +62,7 @@ public final class QueueProgress {
         return next;
     }
 
-    /** Returns the estimated heap size of the acknowledgements above the base. */
+    /** Returns the estimated heap size of the acknowledgements above the lowest unacknowledged offset. */
     public long ackedBytes() {
         return acked.bytes();
     }
@@ -108,8 +108,9 @@ public final class QueueProgress {
     }
 
     /**
-     * Returns whether committed offsets, and not acknowledgements, show how far the group has read. A queue can be
-     * opened although only pull consumers read it: by an offset reset, or by push consumers that have been replaced.
+     * Returns whether the group's position in this queue is given by committed offsets instead of acknowledgements.
+     * Having a start offset for acknowledgements does not rule that out: an offset reset or former push consumers may
+     * have set one.
      */
     public boolean followsCommits() {
         return !opened || (leases.isEmpty() && pullOffset > base());

@@ -66,13 +66,16 @@ public final class CompactBatchExpander {
         }
     }
 
-    /** Returns an upper bound of the total size of the batch's messages after expansion. */
+    /** Returns an upper bound of the total size of the batch's messages after conversion to individual messages. */
     public static long bytesMax(CompactBatch batch) {
         long each = (long) MESSAGE_BYTES_MAX + batch.bornHost().getBytes(StandardCharsets.UTF_8).length;
         return batch.metaBytes() + batch.bodiesBytes() + each * batch.count();
     }
 
-    /** Estimates the total size of the expanded messages in constant time, to within a few bytes per message. */
+    /**
+     * Estimates the total size of the batch as individual messages, in constant time and to within a few bytes per
+     * message.
+     */
     public long sizeBytes() {
         long each = (long) TAGS_BYTES + topic.length + MessageIds.LENGTH + common.length + (delayed ? TIME_BYTES : 0);
         return batch.metaBytes() + batch.bodiesBytes() + each * batch.count();
@@ -97,15 +100,18 @@ public final class CompactBatchExpander {
         return batch.hasGroups() ? MessageScanner.TYPE_FIFO : MessageScanner.TYPE_NORMAL;
     }
 
-    /** Expands one message. Ordinals must not decrease between calls. */
+    /**
+     * Returns the message at this index of the batch as an individual message. The index must not decrease between
+     * calls.
+     */
     public ByteBuffer message(int ordinal) {
         cursor.moveTo(ordinal);
         return message(cursor);
     }
 
     /**
-     * Expands the message at the cursor. This method changes no state, so threads with their own cursors may call it
-     * concurrently.
+     * Returns the message at the cursor as an individual message. This method changes no state, so threads with their
+     * own cursors may call it concurrently.
      */
     public ByteBuffer message(CompactBatchCursor cursor) {
         int ordinal = cursor.ordinal();

@@ -9,10 +9,16 @@ import io.argosy.wire.batch.CompactBatchCursor;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 
-/** The pending messages of a HOLD_COMPACT entry. Each message is expanded from the compact batch on demand. */
+/**
+ * The delayed or half messages of a log entry that stores them as a compact batch (HOLD_COMPACT). Each message is
+ * extracted from the batch on demand.
+ */
 final class CompactPendingBatch implements PendingMessageBatch {
 
-    /** The number of messages between saved cursors. Transactions end in any order, but a cursor only moves forward. */
+    /**
+     * The number of messages between saved cursor positions. They allow random access, which is needed because
+     * transactions end in any order while a cursor only moves forward.
+     */
     private static final int STRIDE = 32;
 
     private final StorePendingCompact hold;

@@ -20,8 +20,8 @@ import java.util.stream.IntStream;
 final class PendingEntryRow {
 
     /**
-     * Delayed messages share a row only if their delivery times differ by less than this. Otherwise the leader would
-     * reread a large log entry for each message.
+     * The delayed messages of a log entry are tracked in one row only if their delivery times differ by less than this.
+     * With times further apart, the leader would reread a large log entry for each message.
      */
     static final int SPREAD_MILLIS = 1000;
 
@@ -42,7 +42,10 @@ final class PendingEntryRow {
     private static final byte WAITS = 0;
     private static final byte WITHDRAWN = 1;
     private static final byte COMMITTED = 2;
-    /** The message was enqueued at its delivery time, or moved to its own row. */
+    /**
+     * The message is no longer tracked in this row: it was enqueued at its delivery time, or copied to a separate row
+     * of the state store.
+     */
     private static final byte LEFT = 3;
 
     private final long logIndex;
@@ -124,7 +127,8 @@ final class PendingEntryRow {
     }
 
     /**
-     * Estimates the size of the pending messages as their share of the entry, because the row has no per-message sizes.
+     * Estimates the size of the pending messages from the entry's average message size, because the row has no
+     * per-message sizes.
      */
     long pendingBytes() {
         return (long) row.getInt(SIZE) * pendingCount() / count();
@@ -134,7 +138,10 @@ final class PendingEntryRow {
         return isOfHalves() && pendingCount() > 0;
     }
 
-    /** Returns whether the row can be deleted: no message is pending, and all outcome records have expired. */
+    /**
+     * Returns whether the row can be deleted: no message is pending, and no commit or cancellation needs to be
+     * remembered any longer.
+     */
     boolean isExpired(long nowMillis) {
         return pendingCount() == 0 && nowMillis >= row.getLong(REMEMBERED);
     }
@@ -161,14 +168,15 @@ final class PendingEntryRow {
     }
 
     /**
-     * Records that a pending message was committed or canceled, and keeps the row until that outcome record expires.
+     * Records that a pending message was committed or canceled. The row is then kept for as long as that outcome must
+     * be remembered.
      */
     void end(PendingMessage ended) {
         setStatus(ended.ordinal(), ended.state() == State.COMMITTED ? COMMITTED : WITHDRAWN);
         row.putLong(REMEMBERED, Math.max(row.getLong(REMEMBERED), ended.expiryMillis()));
     }
 
-    /** Stops tracking a pending message, because it was enqueued or moved to its own row. */
+    /** Stops tracking a pending message, because it was enqueued or copied to a separate row of the state store. */
     void untrack(int ordinal) {
         setStatus(ordinal, LEFT);
     }
@@ -190,8 +198,8 @@ final class PendingEntryRow {
     }
 
     /**
-     * Returns the due times of the pending messages in ascending order. If none is pending, returns the row's expiry
-     * time with the ticket of one completed message.
+     * Returns the due times and IDs (tickets) of the pending messages in time order. If none is pending, returns the
+     * row's expiry time with the ID of one completed message.
      */
     Iterator<DueTicket> dues() {
         if (pendingCount() == 0) {

@@ -12,8 +12,8 @@ import java.util.function.LongConsumer;
 import java.util.function.Predicate;
 
 /**
- * Stores one row for each log entry that holds pending messages. A row is written once per apply batch, however often
- * it changes.
+ * Stores one row for each log entry that holds delayed or half messages. A row is written only once per batch of
+ * applied entries, however often it changes.
  */
 final class PendingEntryTable {
 
@@ -22,7 +22,10 @@ final class PendingEntryTable {
     /** The estimated heap overhead of each cached row. */
     private static final int ROW_OVERHEAD_BYTES = 200;
 
-    /** The leader is notified only of outcome records that expire within this time. It finds later ones by itself. */
+    /**
+     * The leader is notified when the record of a commit or cancellation will expire within this time. Its periodic
+     * scans find the records that expire later.
+     */
     private static final long SOON_MILLIS = 60_000;
 
     /**
@@ -32,7 +35,9 @@ final class PendingEntryTable {
      */
     private record Change(Optional<PendingEntryRow> before, Optional<PendingEntryRow> after) {
 
-        /** Returns the row to store; empty if it has neither pending messages nor outcome records. */
+        /**
+         * Returns the row to store; empty if it has no pending messages and no commits or cancellations to remember.
+         */
         Optional<PendingEntryRow> stored() {
             return after.filter(row -> !row.isExpired(0));
         }
@@ -110,8 +115,9 @@ final class PendingEntryTable {
     }
 
     /**
-     * Returns the first log index in [fromIndex, toIndex) that still holds a pending message, including the changes of
-     * the current apply batch. It scans marker keys, because millions of rows may hold only outcome records.
+     * Returns the first log index in [fromIndex, toIndex) that still holds a pending message, including changes that
+     * are not written yet. It scans separate marker keys instead of the rows, because millions of rows may describe
+     * only completed messages.
      */
     OptionalLong firstPending(long fromIndex, long toIndex) {
         long[] first = {toIndex};
@@ -160,8 +166,8 @@ final class PendingEntryTable {
             }
             PendingEntryRow row = after.get();
             batch.put(Family.META, PendingMessageKeys.ofEntry(logIndex), row.encode());
-            // The index holds a copy of the row, so that a scan sees one consistent state. Otherwise it could miss
-            // messages that are moving to their own rows.
+            // The time index holds a copy of the row, so that a scan sees one consistent state. Otherwise it could miss
+            // messages that are concurrently moved to separate rows.
             batch.put(Family.META, key.orElseThrow(), row.encode());
             if (!row.hasOpenTransactions() && (row.pendingCount() > 0 || row.isExpired(nowMillis + SOON_MILLIS))) {
                 timed.accept(row.nextMillis());

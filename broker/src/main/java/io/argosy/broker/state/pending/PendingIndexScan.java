@@ -10,8 +10,9 @@ import java.util.PriorityQueue;
 import java.util.function.Predicate;
 
 /**
- * Scans a time index of pending messages in time order. A log entry appears in the index only once, at the time of its
- * next message, so the scan merges the entry's later messages with the following keys.
+ * Scans the index of delayed or half messages in time order. A log entry with several messages has only one index key,
+ * at the time of its earliest pending message. The scan therefore merges the entry's later messages with the keys that
+ * follow.
  */
 final class PendingIndexScan {
 

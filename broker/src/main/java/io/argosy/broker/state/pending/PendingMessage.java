@@ -25,7 +25,7 @@ public record PendingMessage(
         String user,
         ByteBuffer bytes) {
 
-    /** How long the outcome record of a canceled message is kept, counted from its due time. */
+    /** How long the state remembers that a message was canceled, counted from its due time. */
     public static final long WITHDRAWN_REMEMBERED_MILLIS = TimeUnit.DAYS.toMillis(1);
 
     private static final long COMMITTED_REMEMBERED_MILLIS = TimeUnit.MINUTES.toMillis(10);
@@ -70,12 +70,12 @@ public record PendingMessage(
         return logIndex << 16 | ordinal;
     }
 
-    /** Returns the log index of the entry that stored the ticket's message. */
+    /** Returns the log index of the entry that stored the pending message with this ID (ticket). */
     public static long logIndexOf(long ticket) {
         return ticket >>> 16;
     }
 
-    /** Returns the ordinal of the ticket's message in its log entry. */
+    /** Returns the position, within its log entry, of the pending message with this ID (ticket). */
     static int ordinalOf(long ticket) {
         return (int) (ticket & 0xffff);
     }
@@ -118,12 +118,15 @@ public record PendingMessage(
         return state == State.WAITS || state == State.HALF;
     }
 
-    /** Returns the time at which the message's outcome record expires. */
+    /** Returns the time until which the state remembers that this message was committed or canceled. */
     public long expiryMillis() {
         return dueMillis + (state == State.COMMITTED ? COMMITTED_REMEMBERED_MILLIS : WITHDRAWN_REMEMBERED_MILLIS);
     }
 
-    /** Returns the command that cancels this message, or that removes its outcome record once it has expired. */
+    /**
+     * Returns the command that cancels this message. For a message that has already ended, the command removes its
+     * expired record.
+     */
     public CancelPendingMessage withdrawal(long nowMillis) {
         return new CancelPendingMessage(nowMillis, ticket, topicId);
     }

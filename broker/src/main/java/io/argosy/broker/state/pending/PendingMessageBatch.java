@@ -55,7 +55,7 @@ public interface PendingMessageBatch {
     /** Returns one serialized apache.rocketmq.v2.Message, which may be a view of the payload. */
     ByteBuffer message(int ordinal);
 
-    /** Returns the HOLD_COMPACT command of the entry; empty if the messages were sent individually. */
+    /** Returns the command that stored the messages as a compact batch; empty if they were sent individually. */
     default Optional<StorePendingCompact> compactCommand() {
         return Optional.empty();
     }

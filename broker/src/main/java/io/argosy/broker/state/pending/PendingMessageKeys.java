@@ -36,7 +36,7 @@ final class PendingMessageKeys {
         return ByteBuffer.allocate(9).put(IN_LOG).putLong(logIndex).array();
     }
 
-    /** Extracts the ticket from a message key, or the log index from an entry key. */
+    /** Extracts the number from a key: the ID (ticket) of a pending message, or the log index of an entry. */
     static long numberOf(byte[] key) {
         return ByteBuffer.wrap(key).getLong(1);
     }
@@ -50,8 +50,8 @@ final class PendingMessageKeys {
     }
 
     /**
-     * Returns the time index key of a log entry. It is one byte longer than the key of the entry's first message, which
-     * may have its own row with the same time.
+     * Returns the time index key of a log entry. It has an extra byte, so that it cannot collide with the key of the
+     * entry's first message, which may be indexed separately with the same time.
      */
     static byte[] entryInIndex(byte index, long timeMillis, long logIndex) {
         return Arrays.copyOf(inIndex(index, timeMillis, PendingMessage.ticket(logIndex, 0)), IN_INDEX_BYTES + 1);

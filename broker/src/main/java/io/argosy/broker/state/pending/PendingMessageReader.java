@@ -47,8 +47,8 @@ public final class PendingMessageReader {
     }
 
     /**
-     * Returns the pending message with its bytes. If its log entry was trimmed meanwhile, returns the current state
-     * instead: the message from its own row, its outcome record, or empty.
+     * Returns the pending message with its bytes. If its log entry was trimmed meanwhile, the message is looked up
+     * again. The result is then its copy in the state store, the record of its commit or cancellation, or empty.
      *
      * @throws UnreadableException if the message is pending in a log entry that cannot be read
      */

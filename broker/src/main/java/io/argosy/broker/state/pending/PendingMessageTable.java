@@ -29,9 +29,9 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /**
- * The replicated state of delayed and half messages. A message is tracked either in the row of its log entry or in its
- * own row (see the package documentation), but callers always see individual messages. Rows are read on demand, so
- * their number does not affect startup time.
+ * The replicated state of delayed and half messages. The state store has either one row for all messages of a log entry
+ * or one row per message (see the package documentation), but callers always see individual messages. Rows are read on
+ * demand, so their number does not affect startup time.
  */
 public final class PendingMessageTable implements CommandApplier {
 
@@ -47,7 +47,7 @@ public final class PendingMessageTable implements CommandApplier {
         GONE,
         /** The message's transaction was already committed. */
         COMMITTED,
-        /** The ticket belongs to a message of another topic. */
+        /** The given message ID (ticket) belongs to a message of another topic. */
         OTHER_TOPIC
     }
 
@@ -60,7 +60,7 @@ public final class PendingMessageTable implements CommandApplier {
     private final List<LongConsumer> listeners = new CopyOnWriteArrayList<>();
     private volatile Totals totals = new Totals(0, 0);
 
-    // Changes of the current apply batch, which its later entries must see.
+    // The changes that are not written to the store yet. Later entries in the same batch must see them.
     private final Map<Long, Optional<PendingMessage>> changed = new HashMap<>();
     private final PendingWrites writes = new PendingWrites(Family.META);
     private long earliestMillis = Long.MAX_VALUE;
@@ -101,17 +101,18 @@ public final class PendingMessageTable implements CommandApplier {
     }
 
     /**
-     * Looks up a message by ticket. The result has no bytes while they are {@linkplain PendingMessage#isInLog only in
-     * the log}.
+     * Looks up a message by its ID (ticket). The result has no bytes while they are {@linkplain PendingMessage#isInLog
+     * only in the log}.
      */
     public Optional<PendingMessage> find(long ticket) {
-        // Check the entry's row first: a message may concurrently move from there to its own row, but never back.
+        // Check the log entry's shared row first, because a message may concurrently move from there to a separate row,
+        // but never back.
         return inRow(entries.find(PendingMessage.logIndexOf(ticket)), ticket).or(() -> ownRow(ticket));
     }
 
     /**
-     * Returns a {@link #find} for one pass over many tickets, on one thread. It reads the row of each entry once, so it
-     * can return a message that has ended since.
+     * Returns a caching variant of {@link #find}, for looking up many messages on one thread. It reads each log entry's
+     * row only once, so it can return a message as pending that has ended since.
      */
     public LongFunction<Optional<PendingMessage>> cachingFinder() {
         Map<Long, Optional<PendingEntryRow>> rows = new HashMap<>();
@@ -129,9 +130,9 @@ public final class PendingMessageTable implements CommandApplier {
     }
 
     /**
-     * Visits tickets in order of due time, until the visitor returns false. If a log entry has a pending message that
-     * is due before the range, its later messages are omitted; {@link #onScheduled} reports them once that message is no
-     * longer pending.
+     * Visits the IDs (tickets) of pending messages in order of due time, until the visitor returns false. If a log
+     * entry has a pending message that is due before the range, its later messages are omitted; {@link #onScheduled}
+     * reports them once that message is no longer pending.
      *
      * @param fromMillis the start of the range, inclusive
      * @param toMillis the end of the range, exclusive
@@ -140,17 +141,17 @@ public final class PendingMessageTable implements CommandApplier {
         PendingIndexScan.run(store, PendingMessageKeys.TIME, new DueTicket(fromMillis, 0), toMillis, visitor);
     }
 
-    /** Visits tickets in order of due time, starting at the given time and ticket. */
+    /** Visits the IDs (tickets) of pending messages in order of due time, starting at the given time and ID. */
     public void scan(DueTicket from, long toMillis, Predicate<DueTicket> visitor) {
         PendingIndexScan.run(store, PendingMessageKeys.TIME, from, toMillis, visitor);
     }
 
-    /** Visits the tickets of half messages in order of arrival time, until the visitor returns false. */
+    /** Visits the IDs (tickets) of half messages in order of arrival time, until the visitor returns false. */
     public void scanHalves(long fromMillis, long toMillis, Predicate<DueTicket> visitor) {
         PendingIndexScan.run(store, PendingMessageKeys.HALF, new DueTicket(fromMillis, 0), toMillis, visitor);
     }
 
-    /** Visits the tickets of half messages in order of arrival time, starting at the given time and ticket. */
+    /** Visits the IDs (tickets) of half messages in order of arrival time, starting at the given time and ID. */
     public void scanHalves(DueTicket from, long toMillis, Predicate<DueTicket> visitor) {
         PendingIndexScan.run(store, PendingMessageKeys.HALF, from, toMillis, visitor);
     }
@@ -180,8 +181,8 @@ public final class PendingMessageTable implements CommandApplier {
     }
 
     /**
-     * Visits the messages that have their own rows in ticket order or its reverse, until the visitor returns false.
-     * Outcome records are included.
+     * Visits the messages that are stored individually in the state store, including records of commits and
+     * cancellations, until the visitor returns false. The order is by message ID (ticket), ascending or descending.
      *
      * @param fromTicket the start of the range, inclusive
      * @param toTicket the end of the range, exclusive
@@ -204,7 +205,10 @@ public final class PendingMessageTable implements CommandApplier {
         }
     }
 
-    /** A ticket and the time at which it needs action. Instances sort in scan order: by time, then by ticket. */
+    /**
+     * The ID (ticket) of a pending message, and the time at which it needs action. Instances sort in scan order: by
+     * time, then by ticket.
+     */
     public record DueTicket(long millis, long ticket) implements Comparable<DueTicket> {
 
         @Override
@@ -226,8 +230,8 @@ public final class PendingMessageTable implements CommandApplier {
     // ---- applier thread ----
 
     /**
-     * Stores all messages of a log entry as pending, until their delivery time or the end of their transaction. Their
-     * tickets follow from the log index and their ordinals.
+     * Stores all messages of a log entry as pending, until their delivery time or the end of their transaction. Each
+     * message's ID (ticket) is derived from the log index and its position in the entry.
      */
     public void hold(long logIndex, PendingMessageBatch batch, long entryTimeMillis) {
         Optional<PendingEntryRow> row = features.isOn(Feature.WAITING_IN_LOG)
@@ -243,7 +247,7 @@ public final class PendingMessageTable implements CommandApplier {
         }
     }
 
-    /** Stores one message of a log entry as pending, in its own row. */
+    /** Stores one message of a log entry as pending, in a separate row of the state store. */
     public void holdAlone(long ticket, PendingMessageBatch batch, int ordinal, long entryTimeMillis) {
         EnqueueCondition until = batch.until(ordinal);
         boolean half = until instanceof EnqueueCondition.Commit;
@@ -287,7 +291,7 @@ public final class PendingMessageTable implements CommandApplier {
         return message.isPresent();
     }
 
-    /** Replaces a pending message with its outcome record, which expires later. */
+    /** Replaces a pending message with a record of its commit or cancellation, which expires later. */
     private void end(PendingMessage message, PendingMessage ended) {
         if (message.isInLog()) {
             settle(message, row -> row.end(ended));
@@ -300,7 +304,9 @@ public final class PendingMessageTable implements CommandApplier {
                 new byte[0]);
         count(-1, -message.bytes().remaining());
         if (ended.state() == State.WITHDRAWN) {
-            timed(ended.expiryMillis()); // The record has already expired if the transaction was open for over a day.
+            timed(ended
+                    .expiryMillis()); // Notify the leader of the record's expiry time. It is already in the past if the
+                                      // transaction was open for over a day.
         }
     }
 
@@ -359,15 +365,16 @@ public final class PendingMessageTable implements CommandApplier {
 
     private void copyToStore(CopyPendingToStore.Message kept) {
         current(kept.ticket()).filter(PendingMessage::isInLog).ifPresent(message -> {
-            // Add before removing, because a reader that sees totals of 0 does not scan at all.
+            // Add the copy before removing the original, so that the message count never drops to 0 in between. A
+            // reader that sees 0 skips its scan.
             add(message.with(kept.tagHash(), kept.bytes()));
             settle(message, row -> row.untrack(message.ordinal()));
         });
     }
 
     /**
-     * Deletes a message's outcome record if it has expired, and returns whether it did. The records in an entry's row
-     * are deleted together, when the last one expires.
+     * Deletes the record of a message's commit or cancellation if it has expired, and returns whether it did. Records
+     * that share a row are deleted together, when the last one expires.
      */
     private boolean deleteIfExpired(PendingMessage message, long entryTimeMillis) {
         Optional<PendingEntryRow> row = entries.current(message.logIndex())
@@ -455,7 +462,7 @@ public final class PendingMessageTable implements CommandApplier {
         }
     }
 
-    /** Returns the time index key of a pending message that has its own row. */
+    /** Returns the time index key of a pending message that is stored individually in the state store. */
     private static byte[] keyInIndex(PendingMessage message) {
         return PendingMessageKeys.inIndex(
                 message.state() == State.HALF ? PendingMessageKeys.HALF : PendingMessageKeys.TIME,

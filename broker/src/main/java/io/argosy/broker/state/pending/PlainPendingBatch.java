@@ -5,7 +5,7 @@ import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.StorePending;
 import java.nio.ByteBuffer;
 
-/** The pending messages of a HOLD entry, which stores each message individually. */
+/** The delayed or half messages of a log entry that stores each message individually (a HOLD command). */
 final class PlainPendingBatch implements PendingMessageBatch {
 
     private final StorePending hold;

@@ -26,22 +26,22 @@ import java.util.function.ToIntFunction;
 
 /**
  * Applies log entries with compact batches. It assigns a batch the next offsets of its queue, unless the same or a
- * newer batch of that producer was already stored. Pending messages get tickets instead, and get offsets when they are
- * enqueued.
+ * newer batch of that producer was already stored. Delayed and half messages get IDs (tickets) instead, and get offsets
+ * when they are enqueued.
  *
- * <p>A producer has at most one batch in flight per queue, so its latest sequence number suffices for deduplication.
- * The exception is a batch with newer message ids: clients up to commit 87d45687 restart at sequence number 1 if a
- * queue was missing from their route for a while.
+ * <p>A producer has at most one batch in flight per queue, so its latest sequence number suffices for deduplication. A
+ * batch with newer message ids is never a duplicate, because clients up to commit 87d45687 restart at sequence number 1
+ * if a queue was missing from their route for a while.
  *
- * <p>After deduplication, the applier checks that a batch's message groups belong to its queue, and records a rejection
- * like an offset. A rejected producer can therefore safely resend the messages another way: no attempt has stored them,
- * and none will.
+ * <p>After deduplication, the applier checks that a batch's message groups belong to its queue. A rejection is
+ * remembered, so that retries of the batch are rejected too. The producer can therefore safely resend the messages
+ * another way.
  */
 public final class CompactBatchApplier implements CommandApplier {
 
     /**
-     * How long a producer's latest batch is remembered for deduplication, in entry time. This exceeds the retry period
-     * of any producer.
+     * How long a producer's latest batch is remembered for deduplication, measured by the timestamps of log entries.
+     * This exceeds the retry period of any producer.
      */
     public static final long WINDOW_MILLIS = 600_000;
 
@@ -49,8 +49,8 @@ public final class CompactBatchApplier implements CommandApplier {
     static final int ROWS_MAX = 1_000_000;
 
     /**
-     * The maximum number of multi-queue entries with remembered batches; about 85 bytes each. Replicas must agree on
-     * the limit, so another value needs a feature level.
+     * The maximum number of log entries with batches for several queues that are remembered for deduplication; about 85
+     * bytes each. Replicas must agree on the limit, so another value needs a feature level.
      */
     private static final int ENTRY_ROWS_MAX = 1 << 17;
 
@@ -264,8 +264,8 @@ public final class CompactBatchApplier implements CommandApplier {
     }
 
     /**
-     * Returns the newer of the recorded id counter and the batch's. A batch that was redirected from another queue has
-     * older ids than its predecessors.
+     * Returns the newest message id counter, from either the recorded value or the batch. The batch's own value can be
+     * older, if the producer redirected it from another queue.
      */
     private int newestId(CompactBatch batch, int row) {
         ProducerSequenceTable sequences = producers.sequences();

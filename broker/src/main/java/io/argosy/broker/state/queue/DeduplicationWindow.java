@@ -17,7 +17,10 @@ final class DeduplicationWindow {
     private static final int CHUNK_RECORDS = 1 << CHUNK_BITS;
     private static final int TABLE_MIN = 1 << 8;
 
-    /** Record numbers wrap here, so that a number plus one is never the 0 that marks a free slot. */
+    /**
+     * Record numbers wrap around at this mask. The hash table stores a number plus one, which must never become 0,
+     * because 0 marks a free slot.
+     */
     private static final int NUMBER_MASK = 0x7fff_ffff;
 
     private static final Chunk NO_CHUNK = new Chunk(0);

@@ -59,7 +59,7 @@ public final class MessageRun {
         return target.array();
     }
 
-    /** Encodes the run of one batch in a multi-queue entry. */
+    /** Encodes the index record for one batch of a log entry that holds batches for several queues. */
     static byte[] encodePart(long logIndex, int firstOrdinal, int count, long timestampMillis, TagHashes tags) {
         byte[] value = encode(logIndex, firstOrdinal, count, timestampMillis, tags, TagHashes.NONE);
         value[0] = VERSION_MULTI;

@@ -48,13 +48,16 @@ final class ProducerSequenceStore {
     private final ProducerSequenceTable sequences;
     private final int entryRowsMax;
 
-    /** For each entry row by log index, the number of its batches that are still the newest of their queue. */
+    /**
+     * Reference counts of the stored rows that each cover all batches of one multi-queue log entry, by log index. A
+     * batch counts while it is its producer's newest for its queue.
+     */
     private final Map<Long, int[]> references = new HashMap<>();
 
     /** The writes of the current apply batch, in order. */
     private final PendingWrites writes = new PendingWrites(Family.PRODUCERS);
 
-    /** The value of the current entry's row. */
+    /** The row that is being built for the batches of the current multi-queue log entry. */
     private ByteBuffer entryRow = ByteBuffer.allocate(1024);
 
     /** Loads the stored rows into the empty table in log order, which is also the eviction order. */
@@ -172,7 +175,12 @@ final class ProducerSequenceStore {
         put(batch.producer(), batch.topicId(), batch.queueId(), batch.sequence(), idCounter, base, timeMillis, entry);
     }
 
-    /** @param entry log index of the entry row that stores the batch, or {@link ProducerSequenceTable#NO_ENTRY_ROW} */
+    /**
+     * Records a batch as its producer's newest for its queue.
+     *
+     * @param entry the log index of the multi-queue entry whose shared row stores the batch, or
+     *     {@link ProducerSequenceTable#NO_ENTRY_ROW}
+     */
     private void put(
             long producer,
             int topicId,
@@ -187,7 +195,8 @@ final class ProducerSequenceStore {
             references.computeIfAbsent(entry, first -> new int[1])[0]++;
         }
         int old = sequences.find(producer, topicId, queueId);
-        // A single row overwrites the previous single row, so no deletion is needed in that case.
+        // If both the old and the new batch have rows of their own, they have the same key, so the old row needs no
+        // deletion.
         if (old >= 0 && !(isSingle && sequences.entryRow(old) == ProducerSequenceTable.NO_ENTRY_ROW)) {
             release(old);
         }
@@ -195,8 +204,8 @@ final class ProducerSequenceStore {
     }
 
     /**
-     * Evicts the oldest batches while they are expired or a limit is exceeded. The batches of an entry row are evicted
-     * together, because a restart would otherwise load all of them again.
+     * Evicts the oldest batches while they are expired or a limit is exceeded. Batches that share a stored row are
+     * evicted together, because a restart would otherwise load all of them again.
      */
     void evictOld(long nowMillis) {
         while (references.size() > entryRowsMax || sequences.nextToEvict(nowMillis) >= 0) {
@@ -210,8 +219,8 @@ final class ProducerSequenceStore {
     }
 
     /**
-     * Evicts one batch. The caller must evict all batches of an entry row or none; they all belong to one topic and
-     * have an id counter.
+     * Evicts one batch. If batches share a stored row, the caller must evict all of them or none. Such batches always
+     * belong to one topic and have an id counter.
      */
     void evict(int row) {
         release(row);

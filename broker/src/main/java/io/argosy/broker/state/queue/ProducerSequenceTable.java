@@ -14,7 +14,10 @@ final class ProducerSequenceTable {
 
     static final long ID_UNKNOWN = Long.MIN_VALUE;
 
-    /** Stored instead of an entry row's log index for a batch that has its own row; see {@link ProducerSequenceStore}. */
+    /**
+     * Marks a batch that is stored in a row of its own, and not in the shared row of a multi-queue log entry. See
+     * {@link ProducerSequenceStore}.
+     */
     static final long NO_ENTRY_ROW = 0;
 
     private static final int NONE = -1;

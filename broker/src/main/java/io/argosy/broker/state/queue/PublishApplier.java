@@ -39,7 +39,7 @@ import java.util.Set;
  */
 public final class PublishApplier implements CommandApplier {
 
-    /** The deduplication window: how long a message id is remembered, in entry time. */
+    /** The deduplication window: how long a message id is remembered, measured by the timestamps of log entries. */
     public static final long WINDOW_MILLIS = 60_000;
 
     /** The maximum number of messages in the deduplication window. */
@@ -47,7 +47,7 @@ public final class PublishApplier implements CommandApplier {
 
     private static final byte[] FLOOR_KEY = "recent-ids-floor".getBytes(StandardCharsets.US_ASCII);
     private static final byte LAYOUT_VERSION = 1;
-    /** Stored instead of a queue id for pending messages. */
+    /** Stored instead of a queue id for delayed and half messages, which are not in a queue yet. */
     private static final int WAITING = -1;
 
     private static final long MARK_MILLIS = 1000;
@@ -60,11 +60,13 @@ public final class PublishApplier implements CommandApplier {
     private final FeatureLevel features;
     private DeduplicationWindow recent;
 
-    // The value that the current apply batch adds to the store. The class comment specifies its layout.
+    // The message id hashes that the current batch of entries adds to the store. The class comment specifies their
+    // layout.
     private ByteBuffer ids = ByteBuffer.allocate(4096);
     private long runKey;
 
-    // The number of entries with ids since startup. The marks, about one per second, map these entries to store keys.
+    // The number of log entries added to the deduplication window since startup. About once a second, {@code marks}
+    // records which store keys hold these entries, so that the keys can be deleted after eviction.
     private long entriesSeen;
     private final ArrayDeque<KeyRangeMark> marks = new ArrayDeque<>();
 
@@ -192,7 +194,10 @@ public final class PublishApplier implements CommandApplier {
         return new PublishOutcome.SomeDuplicates(Arrays.copyOf(offsets, batch.count()));
     }
 
-    /** Deduplicates and stores pending messages. The outcome contains their tickets instead of offsets. */
+    /**
+     * Deduplicates and stores delayed or half messages. They have no offsets yet, so the outcome contains their IDs
+     * (tickets) instead.
+     */
     private PublishOutcome hold(StorePending hold, long logIndex, long entryTimeMillis) {
         PublishBatch batch = hold.messages();
         long base = PendingMessage.ticket(logIndex, 0);
@@ -225,8 +230,8 @@ public final class PublishApplier implements CommandApplier {
             offsets = new long[count];
         }
         recent.expire(timeMillis);
-        // Offsets have no gaps. Tickets may, because a ticket encodes the message's ordinal, so that the log alone
-        // identifies its message.
+        // Queue offsets skip duplicates without leaving gaps. The IDs (tickets) of pending messages can have gaps,
+        // because each encodes the message's position in the log entry.
         boolean byPlace = queueId == WAITING && features.isOn(Feature.WAITING_IN_LOG);
         int duplicates = 0;
         int first = 0;
@@ -236,8 +241,8 @@ public final class PublishApplier implements CommandApplier {
             hashes.next();
             duplicate[i] = recent.find(hashes.high(), hashes.low());
             if (duplicate[i]) {
-                // Return 0 if one copy is pending and the other is not: a ticket used as an offset, or the reverse,
-                // could identify another message.
+                // Report 0 if only one of the two copies is a delayed or half message. Such a message has an ID
+                // (ticket) instead of an offset, and mixing up the two could identify another message.
                 offsets[i] = (recent.foundQueueId() == WAITING) == (queueId == WAITING) ? recent.foundOffset() : 0;
                 duplicates++;
             } else {
@@ -309,7 +314,10 @@ public final class PublishApplier implements CommandApplier {
         return slots;
     }
 
-    /** Starts the id block of one entry and returns its position. {@link #endBlock} fills in the two counts. */
+    /**
+     * Starts the stored block of message id hashes for one log entry, and returns its position. {@link #endBlock} fills
+     * in the block's message counts.
+     */
     private int beginBlock(long logIndex, int count, int queueId, long base, long timeMillis) {
         int needed = 1 + BLOCK_HEADER_BYTES + 16 * count;
         if (ids.remaining() < needed) {

@@ -25,14 +25,15 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Maps queue offsets to log entries, like RocketMQ's ConsumeQueue. There is one {@link QueueIndexRow} per
- * {@link MessageRun}, except that an {@link QueueIndexWriteBuffer} collects several runs of multi-queue entries into one row. An
- * unused queue costs nothing, and a used one caches three numbers, loaded lazily after a restart. The applier thread
- * writes; any thread may read.
+ * Maps queue offsets to log entries, like RocketMQ's ConsumeQueue. The index consists of {@link MessageRun}s: ranges of
+ * consecutive messages in one log entry. Each run is one {@link QueueIndexRow}, except that a
+ * {@link QueueIndexWriteBuffer} collects several runs of multi-queue entries into one row. An unused queue costs
+ * nothing, and a used one caches three numbers, loaded lazily after a restart. The applier thread writes; any thread
+ * may read.
  *
- * <p>A trim moves a single trim point for all queues ({@link Family#META} under {@code trim}: log index (8), time (8)).
- * A queue's minimum offset is derived from it on demand. Later apply batches delete the keys of trimmed messages
- * incrementally, but keep each queue's last key, which determines its next offset.
+ * <p>A trim only updates one log position for all queues ({@link Family#META} under {@code trim}: log index (8), time
+ * (8)). A queue's minimum offset is derived from that position on demand. The keys of trimmed messages are deleted
+ * incrementally afterwards. Each queue's last key is kept, because it determines the queue's next offset.
  */
 public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
 
@@ -54,7 +55,10 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     private boolean trimChanged;
     private LongBinaryOperator trimmable = (trimmedIndex, wantedIndex) -> wantedIndex;
 
-    /** The trim point as of the last sequenced entry. Readers see it only once they see all messages that it covers. */
+    /**
+     * The latest trim that the applier has processed. Readers see it only after all messages that it covers have become
+     * visible.
+     */
     private TrimPoint sequencedTrim;
 
     private int[] touched = new int[16];
@@ -129,8 +133,8 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         }
         long max = maxOffset(topicId, queueId);
         long found = firstLive(topicId, queueId, Math.min(slots.floor.get(queueId), max), max, point);
-        // Two readers may race with different trim points. Both compute lower bounds of the true offset, so keep the
-        // higher one.
+        // Two readers may race, each having seen a different trim. Both results are lower bounds of the true minimum
+        // offset, so keep the higher one.
         slots.floor.accumulateAndGet(queueId, found, Math::max);
         slots.floorGeneration.accumulateAndGet(queueId, point.generation, Math::max);
         return slots.floor.get(queueId);
@@ -159,14 +163,17 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     }
 
     /**
-     * Returns the contiguous message runs that cover up to {@code messagesMax} messages from the offset on. A lower
-     * offset is raised to {@link #minOffset}. The result is empty at or after {@link #maxOffset}.
+     * Returns the locations in the log of up to {@code messagesMax} consecutive messages from the offset on. An offset
+     * below {@link #minOffset} is raised to it. The result is empty at or after {@link #maxOffset}.
      */
     public List<MessageRun> locate(int topicId, int queueId, long offset, int messagesMax) {
         return locate(topicId, queueId, offset, messagesMax, Integer.MAX_VALUE);
     }
 
-    /** Returns message runs as {@link #locate(int, int, long, int)} does, but at most {@code runsMax} of them. */
+    /**
+     * Locates messages as {@link #locate(int, int, long, int)} does, but returns at most {@code runsMax} message
+     * ranges.
+     */
     public List<MessageRun> locate(int topicId, int queueId, long offset, int messagesMax, int runsMax) {
         long from = Math.max(offset, minOffset(topicId, queueId));
         long to = Math.min(maxOffset(topicId, queueId), from + messagesMax);
@@ -194,8 +201,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     }
 
     /**
-     * Returns the offset of the first message stored at or after the given entry time; {@link #maxOffset} if there is
-     * none.
+     * Returns the offset of the first message stored at or after the given time; {@link #maxOffset} if there is none.
      */
     public long offsetAt(int topicId, int queueId, long timestampMillis) {
         long low = minOffset(topicId, queueId);
@@ -251,8 +257,8 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     }
 
     /**
-     * Returns the run that contains the last retained message before the offset, truncated at the offset; empty if
-     * there is none.
+     * Returns the log location of the retained messages just before the offset, as one range that ends at the offset;
+     * empty if there are none.
      */
     public Optional<MessageRun> before(int topicId, int queueId, long offset) {
         long first = minOffset(topicId, queueId);
@@ -283,7 +289,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         return lastRowBelow(topicId, queueId, offset).map(row -> row.lastBelow(offset));
     }
 
-    /** Returns the first run of the first row that starts at or after the offset. */
+    /** Returns the first message range of the first index row that starts at or after the offset. */
     private Optional<MessageRun> firstFrom(int topicId, int queueId, long offset) {
         List<MessageRun> found = new ArrayList<>(1);
         scanRows(topicId, queueId, offset, Long.MAX_VALUE, row -> {
@@ -310,7 +316,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
 
     /** Visits the rows that start in [from, to), until the visitor returns false. */
     private void scanRows(int topicId, int queueId, long from, long to, Predicate<QueueIndexRow> visitor) {
-        // The buffer is read first, because a row moves from the buffer to the store.
+        // Read the write buffer before the store, so that a row that is concurrently written out is not missed.
         Optional<QueueIndexRow> open =
                 buffer.openRow(topicId, queueId).filter(row -> row.baseOffset() >= from && row.baseOffset() < to);
         long storedTo = open.map(QueueIndexRow::baseOffset).orElse(to);
@@ -369,7 +375,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
                 .orElse(high);
     }
 
-    /** Returns the entry time before which the topic's messages exceed its retention. */
+    /** Returns the store time before which the topic's messages have exceeded its retention. */
     private long keptSince(int topicId, TrimPoint point) {
         return topics.stored(topicId)
                 .map(topic ->
@@ -540,9 +546,9 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         }
         touchedCount = 0;
         if (trimChanged) {
-            // Publish the trim point only after the offsets. Otherwise a search for the minimum offset would stop
-            // before messages of this apply batch that the trim also covers, but only on replicas that applied both in
-            // one batch.
+            // Make the trim visible only after the new end offsets. Otherwise a reader could compute a minimum offset
+            // that ignores new messages that the trim also covers. Replicas would then disagree, depending on how they
+            // batched the entries.
             trimChanged = false;
             trim = sequencedTrim;
             sweep.begin();
@@ -565,12 +571,18 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         /** The offset after the last message that readers see; {@link #UNKNOWN} until it is first needed. */
         final AtomicLongArray visible;
 
-        /** A lower bound of the lowest readable offset, which is exact for the trim in {@code floorGeneration}. */
+        /**
+         * A lower bound of the lowest readable offset. It is exact if no trim has happened since the one recorded in
+         * {@code floorGeneration}.
+         */
         final AtomicLongArray floor;
 
         final AtomicLongArray floorGeneration;
 
-        /** The offset after the last sequenced message; applier thread only. Invariant: {@code next >= visible}. */
+        /**
+         * The offset after the last applied message, including messages that readers cannot see yet; applier thread
+         * only. Invariant: {@code next >= visible}.
+         */
         final long[] next;
 
         /** Whether the current apply batch appended to the queue. */
@@ -632,7 +644,8 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         }
         TopicOffsets known = slots[topic.topicId()];
         if (known == null) {
-            // A new topic has no keys, and searching for them would scan all tombstones of a deleted topic before it.
+            // Skip the store lookup for a new topic. It has no keys, and searching for them would scan all tombstones
+            // of a deleted topic that precedes it in key order.
             known = new TopicOffsets(topic.queueCount(), topics.isNew(topic) ? 0 : UNKNOWN);
             slots[topic.topicId()] = known;
         }

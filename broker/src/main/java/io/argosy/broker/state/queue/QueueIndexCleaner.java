@@ -11,17 +11,18 @@ import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Incrementally deletes the queue index keys of trimmed messages, a few per apply batch. One trim may affect 65,536
- * queues of a topic, and new messages wait for the batch. The last key of each queue is kept, because it determines the
- * queue's next offset. Applier thread only.
+ * Incrementally deletes the queue index keys of trimmed messages, a few with each batch of applied entries. Deleting
+ * them all in one step would delay new messages, because one trim may affect 65,536 queues of a topic. The last key of
+ * each queue is kept, because it determines the queue's next offset. Applier thread only.
  */
 final class QueueIndexCleaner {
 
     private static final int VISITS_PER_BATCH = 8;
     private static final int KEYS_PER_VISIT = 128;
     /**
-     * The maximum number of keys to delete individually; more are deleted as a range. Readers must skip individual
-     * tombstones, but RocksDB re-sorts all range tombstones on the first read after each new one.
+     * The maximum number of keys to delete individually; more are deleted as a range. Individual tombstones slow down
+     * scans. Range tombstones are costly too, because RocksDB re-sorts all of them on the first read after each new
+     * one.
      */
     private static final int SINGLE_KEYS_MAX = 16;
 
@@ -34,7 +35,7 @@ final class QueueIndexCleaner {
     private static final byte[] FIRST = QueueIndex.key(0, 0, 0);
     private static final byte[] BEHIND_ALL = QueueIndex.key(Integer.MAX_VALUE, 0, 0);
 
-    /** Tests whether all messages of a run have been trimmed. */
+    /** Tests whether all messages of an indexed range have been trimmed. */
     interface TrimPredicate {
         boolean test(int topicId, MessageRun run);
     }

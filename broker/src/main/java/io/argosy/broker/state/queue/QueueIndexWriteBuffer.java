@@ -39,7 +39,7 @@ final class QueueIndexWriteBuffer {
      * @param openRows the maximum number of open rows, which bounds memory use when very many queues receive messages
      */
     record Limits(int rowBytes, long journalBytes, int openRows) {
-        /** The default limits: 23 message runs per row, and about 600,000 in total. */
+        /** The default limits: 23 index records ({@link MessageRun}s) per row, and about 600,000 in total. */
         static final Limits DEFAULT = new Limits(512, 16 << 20, 1 << 17);
     }
 
@@ -52,19 +52,23 @@ final class QueueIndexWriteBuffer {
     private static final int LOG_INDEX_AT = 4;
     private static final int TOPIC_ID_AT = 12;
 
-    /** The open index row of a queue. Message runs are appended in place, so that they create no long-lived garbage. */
+    /**
+     * The newest index row of a queue, while it is buffered in memory. Records are appended in place, so that they
+     * create no long-lived garbage.
+     */
     private static final class OpenRow {
         private static final byte[] NONE = {};
 
         final int topicId;
         final int queueId;
 
-        // The row as of the last sequenced entry. The length is 0 if no row is open.
+        // The row including the latest applied entry, which readers may not see yet. The length is 0 if no row is
+        // buffered.
         long baseOffset;
         byte[] bytes = NONE;
         int length;
 
-        // The row as readers see it, guarded by this. It changes only after the closed rows are in the store.
+        // The row as readers see it, guarded by this. It changes only after the queue's earlier rows are in the store.
         private long visibleBaseOffset;
         private byte[] visibleBytes = NONE;
         private int visibleLength;
@@ -95,7 +99,9 @@ final class QueueIndexWriteBuffer {
         synchronized void publish() {
             visibleBaseOffset = baseOffset;
             visibleLength = length;
-            if (visibleBytes != bytes) { // Writing a reference makes the garbage collector rescan this object.
+            if (visibleBytes
+                    != bytes) { // Write the reference only if it has changed, because each write makes the garbage
+                                // collector rescan this object.
                 visibleBytes = bytes;
             }
         }
@@ -158,7 +164,8 @@ final class QueueIndexWriteBuffer {
                 open(queue, rest.getLong(), nextRun(value, rest));
             } else if (type == APPEND) {
                 byte[] run = nextRun(value, rest);
-                // If no row is open, its OPEN record was evicted, so the store already has the row with this run.
+                // If no row is buffered, the journal record that opened it was already evicted. The store then has the
+                // complete row, including this record.
                 if (queue.isOpen()) {
                     queue.add(run);
                 }
@@ -183,7 +190,7 @@ final class QueueIndexWriteBuffer {
         return queue == null ? Optional.empty() : queue.visible();
     }
 
-    /** Buffers an encoded run. All runs until the next {@link #endEntry} must belong to one topic. */
+    /** Buffers an encoded {@link MessageRun}. All calls until the next {@link #endEntry} must be for one topic. */
     void append(int topicId, int queueId, long baseOffset, byte[] run) {
         OpenRow queue = queue(topicId, queueId);
         if (queue.isOpen() && queue.length + run.length <= limits.rowBytes) {
@@ -197,7 +204,10 @@ final class QueueIndexWriteBuffer {
         }
     }
 
-    /** Writes the open row of the queue, if there is one, because the entry adds an unbuffered row after it. */
+    /**
+     * Writes the queue's buffered row to the store, if there is one, because the log entry adds an unbuffered row after
+     * it.
+     */
     void close(int topicId, int queueId, long logIndex) {
         OpenRow queue = queues.get(id(topicId, queueId));
         if (queue != null && queue.isOpen()) {
@@ -207,7 +217,10 @@ final class QueueIndexWriteBuffer {
         }
     }
 
-    /** Writes the entry's journal row, then flushes the oldest open rows until the buffer is within its limits. */
+    /**
+     * Writes the log entry's changes to the recovery journal, then flushes the oldest buffered rows until the buffer is
+     * within its limits.
+     */
     void endEntry(int topicId, long logIndex) {
         if (records.position() == 0) {
             return;
@@ -273,7 +286,7 @@ final class QueueIndexWriteBuffer {
         opened.add(new OpenedRow(queue, baseOffset));
     }
 
-    /** Writes and drops the open row, if there is one. */
+    /** Writes the queue's buffered row to the store and removes it from the buffer, if there is one. */
     private void write(OpenRow queue) {
         if (queue.isOpen()) {
             byte[] key = QueueIndex.key(queue.topicId, queue.queueId, queue.baseOffset);

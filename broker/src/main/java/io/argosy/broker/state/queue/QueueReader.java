@@ -21,15 +21,18 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
 /**
- * Reads the messages of index runs from the log: synchronously from the tail cache, otherwise on the log's reader
- * threads.
+ * Reads the messages that the queue index has located. They come synchronously from the cache of the log's tail if
+ * possible, and otherwise from disk on the log's reader threads.
  */
 public final class QueueReader {
 
-    /** The maximum distance, in log entries, between two runs that are fetched with one disk read. */
+    /** The maximum distance, in log entries, between two message ranges that are fetched with one disk read. */
     private static final long NEAR_ENTRIES = 256;
 
-    /** The maximum distance for runs of multi-queue entries, which are much larger than the runs in them. */
+    /**
+     * The equivalent of {@link #NEAR_ENTRIES} for log entries with batches for many queues. It is lower because only a
+     * small part of each such entry belongs to the queue being read.
+     */
     private static final long NEAR_MULTI_ENTRIES = 8;
 
     private static final int DISK_READ_BYTES = 1 << 20;
@@ -110,8 +113,8 @@ public final class QueueReader {
             boolean nearby = next + 1 < runs.size() && runs.get(next + 1).logIndex() - index <= near;
             return log.read(index, nearby ? DISK_READ_BYTES : 1)
                     .thenCompose(found -> {
-                        // Give each entry its own bytes, because the result is also retained for a while and is
-                        // accounted by message size.
+                        // Copy each entry out of the shared read buffer. The messages are retained for a while and
+                        // accounted by their own size, so they must not keep the whole buffer in memory.
                         List<LogEntry> entries =
                                 found.stream().map(LogEntry::owned).toList();
                         entries.forEach(entry -> read.put(entry.index(), entry));
@@ -140,10 +143,10 @@ public final class QueueReader {
         }
 
         /**
-         * Expands a run of a compact batch into the result. Adds nothing if the topic was purged or the bodies cannot
-         * be decompressed.
+         * Converts a range of a compact batch into individual messages, and adds them to the result. Adds nothing if
+         * the topic was purged or the bodies cannot be decompressed.
          *
-         * @param batchOrdinal the ordinal of the batch's first message in its log entry
+         * @param batchOrdinal the position of the batch's first message in its log entry
          */
         private void expand(MessageRun run, CompactBatch batch, int batchOrdinal) {
             Optional<CompactBatchExpander> expansion = topics.stored(batch.topicId())
@@ -159,7 +162,8 @@ public final class QueueReader {
         }
 
         private Optional<ByteBuffer> bodies(MessageRun run, CompactBatch batch) {
-            // The cache holds one batch per entry, and the batches of a multi-queue entry are small.
+            // Bypass the cache for a log entry with several batches. The cache holds only one batch per entry, and such
+            // batches are small.
             if (batch.codec() == BodyCodec.NONE || run.sharesEntry()) {
                 return batch.openBodies();
             }

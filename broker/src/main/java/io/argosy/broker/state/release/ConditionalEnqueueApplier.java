@@ -22,8 +22,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Applies RELEASE entries: if the command's precondition still holds, enqueues its messages and atomically applies the
- * accompanying state change.
+ * Applies {@link ConditionalEnqueue} commands (RELEASE entries). If the command's precondition still holds, it enqueues
+ * the messages and atomically applies the accompanying state change, such as an acknowledgement.
  */
 public record ConditionalEnqueueApplier(
         TopicTable topics,
@@ -40,7 +40,7 @@ public record ConditionalEnqueueApplier(
         /** The precondition no longer holds, because another entry came first or this entry is a duplicate. */
         NO_CAUSE,
         NO_SUCH_QUEUE,
-        /** An atomic send was not applied, because only some of its messages were duplicates. */
+        /** An atomic send was rejected because some of its messages, but not all, had been stored before. */
         SOME_STORED
     }
 
@@ -132,8 +132,8 @@ public record ConditionalEnqueueApplier(
 
     private void append(
             TopicView topic, PublishBatch batch, int first, int count, long logIndex, long entryTimeMillis) {
-        // Below this feature level, no replica indexed the message groups of messages that return to their topic, so
-        // they were not ordered.
+        // Index the message groups only from this feature level on, so that all replicas agree. Older versions did not
+        // index them for messages that return to their topic.
         TagHashes groups =
                 topic.isFifo() && features.isOn(Feature.TOGETHER) ? TagHashes.ofGroups(batch) : TagHashes.NONE;
         queues.append(topic, batch.queueId(), logIndex, first, count, entryTimeMillis, batch::tagHash, groups);

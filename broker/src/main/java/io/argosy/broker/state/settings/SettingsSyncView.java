@@ -15,8 +15,9 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Synchronizes topic and consumer group settings between broker groups. It exports the local settings as pages of copy
- * commands, and decides which commands from another broker group to apply here. Any thread may call it.
+ * Synchronizes topic and consumer group settings between broker groups. It exports the local settings, page by page, as
+ * commands that another broker group can apply. It also decides which commands from another broker group to apply
+ * locally. Any thread may call it.
  */
 public record SettingsSyncView(TopicTable topics, ConsumerGroupTable groups) {
     /** The maximum size of a page, given that the settings of one consumer group take less than 4 KiB. */
@@ -25,7 +26,7 @@ public record SettingsSyncView(TopicTable topics, ConsumerGroupTable groups) {
     static final int PAGE = 2000;
 
     /**
-     * One page of copy commands.
+     * One page of settings, as commands that copy them to another broker group.
      *
      * @param next the cursor for the next page; empty on the last page
      */
@@ -70,8 +71,8 @@ public record SettingsSyncView(TopicTable topics, ConsumerGroupTable groups) {
     public Optional<Command> toLocalCommand(ByteBuffer copy, long nowMillis) {
         if (Command.kindOf(copy) == Command.Kind.CONFIGURE) {
             ConfigureTopic theirs = ConfigureTopic.decode(copy);
-            // The retention grace period starts now, because this broker group may have been offline while it elapsed
-            // in the others.
+            // Start the grace period for a shortened retention anew, because this broker group may have been offline
+            // while it elapsed in the others.
             TopicSettings settings = theirs.settings().withGrace(RetentionGracePeriod.forAnHour(nowMillis));
             return topics.topic(theirs.name())
                     .filter(own -> theirs.settings().isNewerThan(own.shared()))
@@ -83,7 +84,10 @@ public record SettingsSyncView(TopicTable topics, ConsumerGroupTable groups) {
                 : Optional.empty();
     }
 
-    /** Returns whether every local replica can apply the copy, whose source may have a higher feature level. */
+    /**
+     * Returns whether all local replicas support the settings copied from another broker group, which may have a higher
+     * feature level.
+     */
     public boolean isSupported(Command copy) {
         return !(copy instanceof ConfigureConsumerGroup group)
                 || group.settings().ackTimeout().isEmpty()

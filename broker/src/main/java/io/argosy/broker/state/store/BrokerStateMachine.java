@@ -145,8 +145,8 @@ public final class BrokerStateMachine implements StateMachine {
     }
 
     /**
-     * Returns whether the command frees log space. That includes KEEP, because the pending messages in the oldest log
-     * file may exceed the free space of a full log.
+     * Returns whether the command helps to free log space. This includes copying pending messages to the state store
+     * (KEEP), which must be possible in a full log because the oldest log file cannot be deleted before that.
      */
     @Override
     public boolean freesSpace(ByteBuffer payload) {
@@ -200,8 +200,8 @@ public final class BrokerStateMachine implements StateMachine {
     }
 
     /**
-     * Runs the sequence and index steps of {@link CommandApplier}. They run once per apply batch, even if the store
-     * write is retried.
+     * Applies the entries in memory and collects the resulting store changes. This runs once per batch of entries, even
+     * if the store write is retried.
      */
     private StateStore.Batch changesOf(List<LogEntry> entries) {
         results.begin(appliedIndex + 1);
@@ -265,8 +265,8 @@ public final class BrokerStateMachine implements StateMachine {
     }
 
     /**
-     * Sets the supplier of the lowest applied log index that is still read from the log. By default, no applied entry
-     * is needed.
+     * Sets the supplier of the lowest log index that readers still need although it is applied. By default, no applied
+     * entry is needed.
      */
     public void readsFrom(LongSupplier index) {
         readFrom = index;

@@ -76,8 +76,8 @@ public final class RocksStateStore implements StateStore {
     private static final int OPEN_FILES_MAX = 256;
 
     /**
-     * The target duration of pending compactions, from which the rate limit is computed. At the minimum rate they
-     * finish sooner.
+     * The compaction rate limit is chosen so that the pending compactions take about this long. They finish sooner if
+     * the minimum rate applies.
      */
     private static final int COMPACTION_SECONDS = 10;
 
@@ -141,7 +141,9 @@ public final class RocksStateStore implements StateStore {
                 .setBytesPerSync(1 << 20)
                 .setRateLimiter(compactionPace)
                 .setWritableFileMaxBufferSize(COMPACTION_STEP_BYTES)
-                .setDelayedWriteRate(DELAYED_WRITE_BYTES_PER_SECOND) // default: the rate limiter's rate
+                .setDelayedWriteRate(
+                        DELAYED_WRITE_BYTES_PER_SECOND) // Set explicitly, because RocksDB would otherwise use the rate
+                                                        // limiter's rate.
                 .setListeners(List.of(flushListener));
         BlockBasedTableConfig table = new BlockBasedTableConfig()
                 .setBlockCache(cache)
@@ -443,7 +445,9 @@ public final class RocksStateStore implements StateStore {
                         return null;
                     }
                     if (guard.mustYield()) {
-                        return iterator.key(); // The visitor owns the first copy and may have changed it.
+                        return iterator
+                                .key(); // Fetch the key again, because the visitor may have modified the array that it
+                                        // received.
                     }
                     if (ascending) {
                         iterator.next();
@@ -512,9 +516,9 @@ public final class RocksStateStore implements StateStore {
     }
 
     /**
-     * Adjusts the compaction rate limit to the pending work. All replicas have the same state and so compact at the
-     * same time, which would starve requests of CPU for seconds. Low thread priority is not enough where the kernel
-     * shares CPU time between sessions.
+     * Adjusts the compaction rate limit to the pending work. All replicas have the same state and compact at the same
+     * time, so unthrottled compactions would starve requests of CPU for seconds. Low thread priority alone does not
+     * help if the kernel divides CPU time between process sessions (autogroups).
      */
     private void paceCompactions(RocksDB database) {
         long pendingBytes;
@@ -596,7 +600,9 @@ public final class RocksStateStore implements StateStore {
     }
 
     private CheckedFile check(String name, long sizeBytes) {
-        guard.enter(); // Without the guard, a file that a restore is replacing would look corrupt.
+        guard
+                .enter(); // Hold the guard so that no snapshot restore runs concurrently. A file that is being replaced
+                          // would look corrupt.
         try (Options options = new Options();
                 SstFileReader reader = new SstFileReader(options)) {
             reader.open(files.path().resolve(name).toString());
@@ -609,7 +615,7 @@ public final class RocksStateStore implements StateStore {
             if (damage.canBeRebuilt().getAsBoolean()) {
                 report(new StateStoreException("table file " + name + " is corrupt: " + e.getMessage(), e));
             }
-            // A state that cannot be rebuilt keeps serving its intact data.
+            // The state cannot be rebuilt, so only report the corrupt file and keep serving the intact data.
             return new CheckedFile(name, sizeBytes, Optional.of(e.getMessage() + ". " + RECOVERY_ADVICE));
         } finally {
             guard.exit();
@@ -745,7 +751,10 @@ public final class RocksStateStore implements StateStore {
         flushListener.close();
     }
 
-    /** A batch owns its native memory, but each change also reads a column family handle of the database. */
+    /**
+     * A write batch for RocksDB. It owns its native memory, but each change also uses a column family handle, so the
+     * database must stay open meanwhile.
+     */
     private final class RocksBatch implements Batch {
 
         private final WriteBatch changes = new WriteBatch();
@@ -785,7 +794,8 @@ public final class RocksStateStore implements StateStore {
         public void deleteRange(Family family, byte[] from, byte[] to) {
             guard.enter();
             try {
-                if (Arrays.compareUnsigned(from, to) < 0) { // RocksDB calls an empty range an error.
+                if (Arrays.compareUnsigned(from, to)
+                        < 0) { // Skip an empty range, which RocksDB would reject as an error.
                     changes().deleteRange(handle(family), from, to);
                 }
             } catch (RocksDBException e) {

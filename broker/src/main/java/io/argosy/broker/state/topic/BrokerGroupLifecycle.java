@@ -11,12 +11,13 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
- * Tracks whether the broker group is serving, leaving or gone. It is part of {@link TopicTable}, because the stage
- * affects routes. The applier thread writes; any thread may read. The last effective command is stored in
- * {@link Family#META} under {@code stage}.
+ * Tracks whether the broker group is serving, leaving (being drained) or gone (removed). It is part of
+ * {@link TopicTable}, because the stage affects routes. The applier thread writes; any thread may read. The last
+ * effective command is stored in {@link Family#META} under {@code stage}.
  *
- * <p>CONFIGURE commands switch between SERVING and LEAVING. GONE is final, and is reached only from LEAVING, by the
- * entry right after the one at which the group was found empty.
+ * <p>CONFIGURE commands switch between SERVING and LEAVING. GONE is final, and is reached only from LEAVING. Its
+ * command must directly follow the log index at which the group was found empty, so that no message can be stored in
+ * between.
  */
 public final class BrokerGroupLifecycle {
     private static final byte[] KEY = "stage".getBytes(StandardCharsets.US_ASCII);

@@ -193,8 +193,8 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
     }
 
     /**
-     * Returns a counter that increases after the result of {@link #changed} gains a topic or new settings. It restarts
-     * with the process.
+     * Returns a counter that increases whenever a topic is added to {@link #changed} or its settings change. It
+     * restarts with the process.
      */
     public long settingsChanges() {
         return settingsChanges.get();
@@ -229,8 +229,8 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
     }
 
     /**
-     * Registers a listener for each topic that gains queues. It receives the new settings before readers see them,
-     * under the rules of {@link #onDelete}.
+     * Registers a listener for each topic that gains queues. It receives the new settings before readers see them. It
+     * must be registered, and is called, as described for {@link #onDelete}.
      */
     public void onGrow(Consumer<TopicView> listener) {
         growListeners.add(listener);
@@ -243,7 +243,8 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
     }
 
     /**
-     * Registers a listener for each topic that is extended to this broker group, under the rules of {@link #onDelete}.
+     * Registers a listener for each topic that is extended from other broker groups to this one. It must be registered,
+     * and is called, as described for {@link #onDelete}.
      */
     public void onSpread(SpreadListener listener) {
         spreadListeners.add(listener);
@@ -256,8 +257,8 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
     }
 
     /**
-     * Registers a listener for each restored topic. It is called before readers see the topic, under the rules of
-     * {@link #onDelete}.
+     * Registers a listener for each restored topic, which runs before readers see the topic. It must be registered, and
+     * is called, as described for {@link #onDelete}.
      */
     public void onRestore(RestoreListener listener) {
         restoreListeners.add(listener);
