@@ -174,7 +174,7 @@ class ExamTest {
                         "a rollback delivers",
                         "leader/timer/TransactionResolver.java",
                         "propose(found.get().withdrawal(nowMillis), List.of(decision));",
-                        "commits.add(bodies.whole(found.get()).orElseThrow()); answer(decision, EndResult.DONE);",
+                        "commits.add(bodies.withBytes(found.get()).orElseThrow()); answer(decision, EndResult.DONE);",
                         2),
                 new Fault(
                         Rule.ENDED,
@@ -202,7 +202,7 @@ class ExamTest {
                         "a batch that is sent again waits twice",
                         "state/queue/CompactBatchApplier.java",
                         "return row >= 0 && batch.sequence()",
-                        "return row >= 0 && !batch.waits() && batch.sequence()",
+                        "return row >= 0 && !batch.isPending() && batch.sequence()",
                         89_647),
                 new Fault(
                         Rule.ASKED,
