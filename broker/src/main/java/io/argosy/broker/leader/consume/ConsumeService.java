@@ -642,8 +642,9 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
     /** Notifies waiting consumers that a queue has new messages. Called on the applier thread. */
     void advanced(int topicId, int queueId, long maxOffset) {
         if (!consumed) {
-            return; // Followers usually return here. Waking the event loop for each batch would cost them more than
-                    // applying the batch.
+            // Followers usually return here. Waking the event loop for each batch would cost them more than applying
+            // the batch.
+            return;
         }
         loop.execute(() -> {
             term.advanced(topicId, queueId, maxOffset);

@@ -223,9 +223,9 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
         }
         if (handOut.isEmpty()) {
             if (consuming.term().consumers().isInTrial(clientId)) {
-                opened
-                        .retrySoon(); // The consumer is being tested with a suspected poison message, and gets no other
-                                      // suspect until that test ends.
+                // The consumer is being tested with a suspected poison message, and gets no other suspect until that
+                // test ends.
+                opened.retrySoon();
             }
             if (opened.backoff.isActive()) {
                 opened.awaitTrial();

@@ -48,8 +48,9 @@ final class MemberFilterCombiner {
         }
         FilterSummary summary = FilterSummaries.of(new MessageSelector(own.isOfSql(), own.expression()));
         if (pushFilters(membership, topic, member -> member.id().equals(id)).noneMatch(summary::equals)) {
-            return own; // This is not a push consumer's subscribed filter. A pull consumer chooses a filter for each
-                        // pull, which is not extended.
+            // This is not a push consumer's subscribed filter. A pull consumer chooses a filter for each pull, which is
+            // not extended.
+            return own;
         }
         parsed.putIfAbsent(summary, own);
         if (!own.isOfSql()) {

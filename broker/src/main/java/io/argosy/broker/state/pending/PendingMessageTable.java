@@ -304,9 +304,9 @@ public final class PendingMessageTable implements CommandApplier {
                 new byte[0]);
         count(-1, -message.bytes().remaining());
         if (ended.state() == State.WITHDRAWN) {
-            timed(ended
-                    .expiryMillis()); // Notify the leader of the record's expiry time. It is already in the past if the
-                                      // transaction was open for over a day.
+            // Notify the leader of the record's expiry time. It is already in the past if the transaction was open for
+            // over a day.
+            timed(ended.expiryMillis());
         }
     }
 

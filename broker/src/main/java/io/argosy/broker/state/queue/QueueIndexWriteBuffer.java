@@ -99,9 +99,9 @@ final class QueueIndexWriteBuffer {
         synchronized void publish() {
             visibleBaseOffset = baseOffset;
             visibleLength = length;
-            if (visibleBytes
-                    != bytes) { // Write the reference only if it has changed, because each write makes the garbage
-                                // collector rescan this object.
+            // Write the reference only if it has changed, because each write makes the garbage collector rescan this
+            // object.
+            if (visibleBytes != bytes) {
                 visibleBytes = bytes;
             }
         }

@@ -141,9 +141,8 @@ public final class RocksStateStore implements StateStore {
                 .setBytesPerSync(1 << 20)
                 .setRateLimiter(compactionPace)
                 .setWritableFileMaxBufferSize(COMPACTION_STEP_BYTES)
-                .setDelayedWriteRate(
-                        DELAYED_WRITE_BYTES_PER_SECOND) // Set explicitly, because RocksDB would otherwise use the rate
-                                                        // limiter's rate.
+                // Set explicitly, because RocksDB would otherwise use the rate limiter's rate.
+                .setDelayedWriteRate(DELAYED_WRITE_BYTES_PER_SECOND)
                 .setListeners(List.of(flushListener));
         BlockBasedTableConfig table = new BlockBasedTableConfig()
                 .setBlockCache(cache)
@@ -445,9 +444,8 @@ public final class RocksStateStore implements StateStore {
                         return null;
                     }
                     if (guard.mustYield()) {
-                        return iterator
-                                .key(); // Fetch the key again, because the visitor may have modified the array that it
-                                        // received.
+                        // Fetch the key again, because the visitor may have modified the array that it received.
+                        return iterator.key();
                     }
                     if (ascending) {
                         iterator.next();
@@ -600,9 +598,8 @@ public final class RocksStateStore implements StateStore {
     }
 
     private CheckedFile check(String name, long sizeBytes) {
-        guard
-                .enter(); // Hold the guard so that no snapshot restore runs concurrently. A file that is being replaced
-                          // would look corrupt.
+        guard.enter(); // Hold the guard so that no snapshot restore runs concurrently. A file that is being replaced
+        // would look corrupt.
         try (Options options = new Options();
                 SstFileReader reader = new SstFileReader(options)) {
             reader.open(files.path().resolve(name).toString());
