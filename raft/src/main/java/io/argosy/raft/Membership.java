@@ -1,5 +1,6 @@
 package io.argosy.raft;
 
+import io.argosy.raft.RaftConfig.FlushMode;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -11,6 +12,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.UnaryOperator;
 
 /**
  * The members of a Raft group, sorted by ID. This is the payload of an {@link EntryType#CONFIG} entry. Entry 1 of every
@@ -22,11 +24,7 @@ import java.util.UUID;
  * @param flush the flush mode of all replicas, which defines when an entry counts as durable (D3)
  */
 public record Membership(
-        UUID groupUuid,
-        List<RaftMember> voters,
-        List<RaftMember> learners,
-        List<ReplicaId> retired,
-        RaftConfig.FlushMode flush) {
+        UUID groupUuid, List<RaftMember> voters, List<RaftMember> learners, List<ReplicaId> retired, FlushMode flush) {
 
     /** Maximum encoded size. The membership must fit into a segment header. */
     public static final int ENCODED_BYTES_MAX = 3_584;
@@ -71,15 +69,15 @@ public record Membership(
 
     /** Creates a membership with synchronous flush. */
     public Membership(UUID groupUuid, List<RaftMember> voters, List<RaftMember> learners, List<ReplicaId> retired) {
-        this(groupUuid, voters, learners, retired, RaftConfig.FlushMode.FSYNC);
+        this(groupUuid, voters, learners, retired, FlushMode.FSYNC);
     }
 
-    public Membership withFlush(RaftConfig.FlushMode newFlush) {
+    public Membership withFlush(FlushMode newFlush) {
         return new Membership(groupUuid, voters, learners, retired, newFlush);
     }
 
     public boolean isAsync() {
-        return flush == RaftConfig.FlushMode.ASYNC;
+        return flush == FlushMode.ASYNC;
     }
 
     public int majority() {
@@ -140,16 +138,10 @@ public record Membership(
     }
 
     public Membership withPriority(ReplicaId id, int priority) {
-        return new Membership(
-                groupUuid,
-                voters.stream()
-                        .map(m -> m.id().equals(id) ? m.withPriority(priority) : m)
-                        .toList(),
-                learners.stream()
-                        .map(m -> m.id().equals(id) ? m.withPriority(priority) : m)
-                        .toList(),
-                retired,
-                flush);
+        UnaryOperator<RaftMember> change = m -> m.id().equals(id) ? m.withPriority(priority) : m;
+        List<RaftMember> newVoters = voters.stream().map(change).toList();
+        List<RaftMember> newLearners = learners.stream().map(change).toList();
+        return new Membership(groupUuid, newVoters, newLearners, retired, flush);
     }
 
     private static Optional<RaftMember> find(List<RaftMember> members, ReplicaId id) {
@@ -216,12 +208,8 @@ public record Membership(
             if (in.hasRemaining()) {
                 throw new IllegalArgumentException(in.remaining() + " bytes after a membership");
             }
-            return new Membership(
-                    group,
-                    voters,
-                    learners,
-                    retired,
-                    version == VERSION_ASYNC ? RaftConfig.FlushMode.ASYNC : RaftConfig.FlushMode.FSYNC);
+            FlushMode flush = version == VERSION_ASYNC ? FlushMode.ASYNC : FlushMode.FSYNC;
+            return new Membership(group, voters, learners, retired, flush);
         } catch (BufferUnderflowException e) {
             throw new IllegalArgumentException("truncated membership record: " + source, e);
         }

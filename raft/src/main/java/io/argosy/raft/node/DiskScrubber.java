@@ -193,13 +193,10 @@ final class DiskScrubber {
         stateFile = file.name();
         pace.consume(file.sizeBytes(), nowNanos);
         doneBytes = Math.min(totalBytes, doneBytes + file.sizeBytes());
-        if (file.problem().isPresent()
-                && stateDamage.put(file.name(), file.problem().get()) == null) {
+        Optional<String> problem = file.problem();
+        if (problem.isPresent() && stateDamage.put(file.name(), problem.get()) == null) {
             damaged++;
-            log.error(
-                    "a state file is corrupt file={} detail={}",
-                    file.name(),
-                    file.problem().get());
+            log.error("a state file is corrupt file={} detail={}", file.name(), problem.get());
         }
     }
 

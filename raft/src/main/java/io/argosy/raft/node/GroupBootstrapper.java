@@ -100,11 +100,9 @@ final class GroupBootstrapper {
                 .filter(seed -> seed.membership().isPresent())
                 .findFirst();
         if (first.isEmpty()) {
-            return new Membership(
-                            uuids.get(),
-                            seeds.values().stream()
-                                    .map(StoreDescription::member)
-                                    .toList())
+            List<RaftMember> voters =
+                    seeds.values().stream().map(StoreDescription::member).toList();
+            return new Membership(uuids.get(), voters)
                     .withFlush(config.storage().flush());
         }
         Membership existing = first.get().membership().orElseThrow();

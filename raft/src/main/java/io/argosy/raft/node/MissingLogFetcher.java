@@ -13,6 +13,8 @@ import io.argosy.raft.storage.RaftLog;
 import io.argosy.raft.storage.ReplacementSegment;
 import io.argosy.raft.storage.ReplicaStore;
 import io.argosy.raft.transport.BulkTransfer;
+import io.argosy.raft.transport.BulkTransfer.ReadLog;
+import io.argosy.raft.transport.BulkTransfer.Reason;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.List;
@@ -237,7 +239,7 @@ final class MissingLogFetcher {
      */
     private void fetchPrevTerm() {
         IndexRange range = wanted;
-        send(new BulkTransfer.ReadLog(range.from(), range.to(), BulkTransfer.PART_BYTES_MAX), first -> {
+        send(new ReadLog(range.from(), range.to(), BulkTransfer.PART_BYTES_MAX), first -> {
             if (first.entries().isEmpty() || !isCertain(first.entries().get(0), first.committedIndex())) {
                 nextSource(range.from(), "the peer's entry cannot be verified to be the same entry");
                 return;
@@ -261,13 +263,13 @@ final class MissingLogFetcher {
             return;
         }
         long last = raftLog.firstIndex() - 1;
-        send(new BulkTransfer.ReadLog(last, last, 1), part -> {
+        send(new ReadLog(last, last, 1), part -> {
             long from = Math.max(1, Math.max(part.firstIndex(), replica.neededFromIndex()));
             if (from > last || last > part.committedIndex()) {
                 nextSource(last, "the peer does not have this range of the log");
                 return;
             }
-            send(new BulkTransfer.ReadLog(from, last, BulkTransfer.PART_BYTES_MAX), first -> {
+            send(new ReadLog(from, last, BulkTransfer.PART_BYTES_MAX), first -> {
                 if (first.prevTerm() == BulkTransfer.LogChunk.TERM_UNKNOWN) {
                     nextSource(last, "the peer does not know the term of the preceding entry");
                     return;
@@ -300,10 +302,8 @@ final class MissingLogFetcher {
                 return;
             }
         }
-        send(
-                new BulkTransfer.ReadLog(
-                        next, prepending ? filling.range().to() : damagedTo(next), BulkTransfer.PART_BYTES_MAX),
-                this::take);
+        long last = prepending ? filling.range().to() : damagedTo(next);
+        send(new ReadLog(next, last, BulkTransfer.PART_BYTES_MAX), this::take);
     }
 
     private boolean isDamaged(long index) {
@@ -350,7 +350,7 @@ final class MissingLogFetcher {
         void receive(BulkTransfer.LogChunk part) throws IOException;
     }
 
-    private void send(BulkTransfer.ReadLog request, ChunkHandler receiver) {
+    private void send(ReadLog request, ChunkHandler receiver) {
         if (source >= sources.size()) {
             abandonFor("there is no other replica");
             return;
@@ -378,14 +378,12 @@ final class MissingLogFetcher {
         });
     }
 
-    private void onRejected(long index, BulkTransfer.Reason reason) {
+    private void onRejected(long index, Reason reason) {
         trackFailuresOf(index);
-        if (reason == BulkTransfer.Reason.TRIMMED) {
+        if (reason == Reason.TRIMMED) {
             trimmedElsewhere = true;
         }
-        if (reason == BulkTransfer.Reason.TRIMMED
-                || reason == BulkTransfer.Reason.DAMAGED
-                || reason == BulkTransfer.Reason.NEVER_HAD) {
+        if (reason == Reason.TRIMMED || reason == Reason.DAMAGED || reason == Reason.NEVER_HAD) {
             lackedBy.add(sources.get(source));
         }
     }
@@ -400,11 +398,7 @@ final class MissingLogFetcher {
     }
 
     private static long sizeOf(List<LogEntry> entries) {
-        long bytes = 0;
-        for (LogEntry entry : entries) {
-            bytes += entry.frameBytes();
-        }
-        return bytes;
+        return entries.stream().mapToLong(LogEntry::frameBytes).sum();
     }
 
     /** Switches to the next peer, and gives up once every peer has failed to provide this entry. */

@@ -1,9 +1,12 @@
 package io.argosy.raft.node;
 
+import io.argosy.raft.LogEntry;
 import io.argosy.raft.StateMachine;
 import io.argosy.raft.storage.OutgoingSnapshot;
 import io.argosy.raft.storage.ReplicaStore;
 import io.argosy.raft.transport.BulkTransfer;
+import io.argosy.raft.transport.BulkTransfer.Reason;
+import io.argosy.raft.transport.BulkTransfer.Rejected;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Optional;
@@ -54,21 +57,19 @@ final class PeerSnapshotServer {
             if (!store.log().damage().isEmpty()) {
                 // A snapshot must contain the correct membership, and a corrupt entry may hide a membership change
                 // (R25).
-                return new BulkTransfer.Rejected(
-                        BulkTransfer.Reason.LATER,
+                return new Rejected(
+                        Reason.LATER,
                         "the log of this replica is corrupt: a replica with an intact log must be the leader");
             }
             try {
                 if (!take(nowNanos)) {
                     drop();
-                    return new BulkTransfer.Rejected(
-                            BulkTransfer.Reason.LATER, "this replica has not applied any entry yet");
+                    return new Rejected(Reason.LATER, "this replica has not applied any entry yet");
                 }
             } catch (IOException e) {
                 log.warn("cannot take a snapshot for a peer", e);
                 drop();
-                return new BulkTransfer.Rejected(
-                        BulkTransfer.Reason.LATER, "taking a snapshot failed: " + e.getMessage());
+                return new Rejected(Reason.LATER, "taking a snapshot failed: " + e.getMessage());
             }
         }
         usedNanos = nowNanos;
@@ -90,28 +91,25 @@ final class PeerSnapshotServer {
         id++;
         takenNanos = nowNanos;
         pinnedIndex = index;
-        log.info(
-                "took a snapshot for a peer index={} files={} bytes={}",
-                index,
-                taken.manifest().files().size(),
-                taken.manifest().sizeBytes());
+        int files = taken.manifest().files().size();
+        long bytes = taken.manifest().sizeBytes();
+        log.info("took a snapshot for a peer index={} files={} bytes={}", index, files, bytes);
         return true;
     }
 
     BulkTransfer.Response read(BulkTransfer.ReadSnapshot request, long nowNanos) {
         if (current.isEmpty() || request.snapshot() != id) {
-            return new BulkTransfer.Rejected(
-                    BulkTransfer.Reason.GONE, "snapshot " + request.snapshot() + " no longer exists on this replica");
+            return new Rejected(Reason.GONE, "snapshot " + request.snapshot() + " no longer exists on this replica");
         }
         usedNanos = nowNanos;
         try {
             ByteBuffer bytes = current.get().read(request.file(), request.offset(), request.bytes());
-            return new BulkTransfer.SnapshotChunk(bytes, io.argosy.raft.LogEntry.crcOf(bytes));
+            return new BulkTransfer.SnapshotChunk(bytes, LogEntry.crcOf(bytes));
         } catch (IllegalArgumentException e) {
-            return new BulkTransfer.Rejected(BulkTransfer.Reason.GONE, String.valueOf(e.getMessage()));
+            return new Rejected(Reason.GONE, String.valueOf(e.getMessage()));
         } catch (IOException e) {
             log.warn("cannot read a part of a snapshot request={}", request, e);
-            return new BulkTransfer.Rejected(BulkTransfer.Reason.LATER, String.valueOf(e.getMessage()));
+            return new Rejected(Reason.LATER, String.valueOf(e.getMessage()));
         }
     }
 

@@ -11,6 +11,8 @@ import io.argosy.raft.core.HardState;
 import io.argosy.raft.core.LogEnd;
 import io.argosy.raft.core.RestoredRaftState;
 import io.argosy.raft.core.RestoredRaftState.TermStart;
+import io.argosy.raft.node.QuorumLossRecovery.PlanResult.RecoveryPlan;
+import io.argosy.raft.node.QuorumLossRecovery.PlanResult.Rejected;
 import io.argosy.raft.storage.Disk;
 import io.argosy.raft.storage.LocalStore;
 import java.io.IOException;
@@ -22,6 +24,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -159,13 +162,12 @@ public final class QuorumLossRecovery implements AutoCloseable {
                 .map(survivor -> survivor.membership.groupUuid())
                 .collect(Collectors.toSet());
         if (groups.size() != 1) {
-            return new PlanResult.Rejected("the directories belong to different groups: " + groups);
+            return new Rejected("the directories belong to different groups: " + groups);
         }
         Set<ReplicaId> alive =
                 survivors.stream().map(SurvivingReplica::id).collect(Collectors.toCollection(TreeSet::new));
         if (alive.size() != survivors.size()) {
-            return new PlanResult.Rejected(
-                    "two of the directories are copies of the same replica: specify each replica once");
+            return new Rejected("two of the directories are copies of the same replica: specify each replica once");
         }
         SurvivingReplica ahead = survivors.stream()
                 .max(Comparator.comparingLong(SurvivingReplica::lastTerm)
@@ -177,7 +179,7 @@ public final class QuorumLossRecovery implements AutoCloseable {
                 ? Optional.of(ahead)
                 : survivors.stream().filter(s -> s.id.equals(wanted.get())).findFirst();
         if (source.isEmpty()) {
-            return new PlanResult.Rejected("no directory of replica " + wanted.get() + " was given");
+            return new Rejected("no directory of replica " + wanted.get() + " was given");
         }
         return plan(source.get(), alive, dead);
     }
@@ -187,7 +189,7 @@ public final class QuorumLossRecovery implements AutoCloseable {
         for (RaftMember member : before.members()) {
             boolean lives = alive.contains(member.id());
             if (lives == dead.contains(member.id())) {
-                return new PlanResult.Rejected(
+                return new Rejected(
                         lives
                                 ? "replica " + member.id() + " is listed as dead, but its directory was given"
                                 : "replica " + member.id()
@@ -196,34 +198,31 @@ public final class QuorumLossRecovery implements AutoCloseable {
         }
         for (ReplicaId id : dead) {
             if (before.member(id).isEmpty()) {
-                return new PlanResult.Rejected(
-                        "replica " + id + " is listed as dead, but is not a member of the group");
+                return new Rejected("replica " + id + " is listed as dead, but is not a member of the group");
             }
         }
         for (ReplicaId id : alive) {
             if (before.member(id).isEmpty()) {
-                return new PlanResult.Rejected("replica " + id + " is not a member of the group according to replica "
-                        + source.id + ": omit its directory, and add the replica again afterwards");
+                return new Rejected("replica " + id + " is not a member of the group according to replica " + source.id
+                        + ": omit its directory, and add the replica again afterwards");
             }
         }
-        long voters =
-                before.voters().stream().filter(v -> alive.contains(v.id())).count();
+        List<RaftMember> left =
+                before.voters().stream().filter(v -> alive.contains(v.id())).toList();
         long whole = survivors().stream()
                 .filter(survivor ->
                         !survivor.mayHaveLostMore && before.voter(survivor.id).isPresent())
                 .count();
-        if (voters >= before.majority() && whole >= before.majority()) {
-            return new PlanResult.Rejected(voters + " of " + before.voters().size()
+        if (left.size() >= before.majority() && whole >= before.majority()) {
+            return new Rejected(left.size() + " of " + before.voters().size()
                     + " voters are left, a majority: start them, and replace the others with 'argosy raft"
                     + " replace'. No data needs to be lost");
         }
         if (!source.damage.isEmpty()) {
-            return new PlanResult.Rejected("the log of replica " + source.id + " is corrupt at " + source.damage
+            return new Rejected("the log of replica " + source.id + " is corrupt at " + source.damage
                     + ", and a replica with a corrupt log cannot be the leader: recover from another replica"
                     + " (--from), or from a backup");
         }
-        List<RaftMember> left =
-                before.voters().stream().filter(v -> alive.contains(v.id())).toList();
         List<RaftMember> learners =
                 before.learners().stream().filter(l -> alive.contains(l.id())).toList();
         if (left.isEmpty()) {
@@ -232,24 +231,24 @@ public final class QuorumLossRecovery implements AutoCloseable {
             learners = learners.stream().filter(l -> !l.id().equals(source.id)).toList();
         }
         if (left.stream().noneMatch(voter -> voter.id().equals(source.id))) {
-            return new PlanResult.Rejected("replica " + source.id
+            return new Rejected("replica " + source.id
                     + " has the most recent log but is a learner, which cannot be the leader while voters are"
                     + " left: omit the other replicas and add them again afterwards");
         }
         List<ReplicaId> retired =
                 Stream.concat(before.retired().stream(), dead.stream()).toList();
-        long term = survivors().stream().mapToLong(SurvivingReplica::term).max().orElseThrow() + 1;
-        long epoch = survivors().stream()
-                        .mapToLong(SurvivingReplica::recoveryEpoch)
-                        .max()
-                        .orElseThrow()
-                + 1;
-        return new PlanResult.RecoveryPlan(
+        long term = highest(SurvivingReplica::term) + 1;
+        long epoch = highest(SurvivingReplica::recoveryEpoch) + 1;
+        return new RecoveryPlan(
                 source, new Membership(before.groupUuid(), left, learners, retired, before.flush()), term, epoch);
     }
 
+    private long highest(ToLongFunction<SurvivingReplica> value) {
+        return survivors().stream().mapToLong(value).max().orElseThrow();
+    }
+
     /** Executes the plan. The changes are durable on return. */
-    public void execute(PlanResult.RecoveryPlan plan) throws IOException {
+    public void execute(RecoveryPlan plan) throws IOException {
         // Write the term and vote first, so that no survivor can elect another leader in the new term.
         HardState state = new HardState(plan.term(), Optional.of(plan.source().id()));
         for (OpenStore each : opened) {
@@ -261,13 +260,9 @@ public final class QuorumLossRecovery implements AutoCloseable {
         for (OpenStore each : opened) {
             if (each.survivor.equals(plan.source())) {
                 long index = plan.source().lastIndex() + 1;
-                each.store
-                        .log()
-                        .append(List.of(LogEntry.of(
-                                index,
-                                plan.term(),
-                                EntryType.CONFIG,
-                                plan.membership().encode())));
+                LogEntry entry = LogEntry.of(
+                        index, plan.term(), EntryType.CONFIG, plan.membership().encode());
+                each.store.log().append(List.of(entry));
                 each.store.log().sync();
                 each.store.maintain();
             }

@@ -19,6 +19,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
@@ -68,12 +69,10 @@ final class RaftAdminOperations implements AdminOperations {
         return transport
                 .describeStore(id)
                 .thenCompose(found -> adopt(id, peerAddress, services, found, members, founding.get()))
-                .exceptionally(failure -> {
-                    return new RaftAdminResult.Rejected(new ChangeRejection(
-                            Reason.UNREACHABLE,
-                            "cannot reach replica " + id + " at " + peerAddress + " (" + describe(failure)
-                                    + "): check that it is running and that this is its peer address"));
-                });
+                .exceptionallyCompose(failure -> rejected(
+                        Reason.UNREACHABLE,
+                        "cannot reach replica " + id + " at " + peerAddress + " (" + describe(failure)
+                                + "): check that it is running and that this is its peer address"));
     }
 
     private static String describe(Throwable failure) {
@@ -98,24 +97,22 @@ final class RaftAdminOperations implements AdminOperations {
             Membership members,
             Membership founding) {
         String where = "the process at " + peerAddress;
-        if (!found.member().id().equals(id)) {
+        ReplicaId actual = found.member().id();
+        if (!actual.equals(id)) {
             return rejected(
                     Reason.WRONG_STORE,
-                    where + " is replica " + found.member().id() + ", not " + id
-                            + ": specify the peer address of replica " + id);
+                    where + " is replica " + actual + ", not " + id + ": specify the peer address of replica " + id);
         }
-        if (found.membership()
-                .filter(m -> !m.groupUuid().equals(members.groupUuid()))
-                .isPresent()) {
+        Optional<UUID> group = found.membership().map(Membership::groupUuid);
+        if (group.isPresent() && !group.get().equals(members.groupUuid())) {
             return rejected(
                     Reason.WRONG_STORE,
-                    where + " already belongs to group UUID "
-                            + found.membership().get().groupUuid()
+                    where + " already belongs to group UUID " + group.get()
                             + ": only a replica with an empty data directory can be added");
         }
         RaftMember member =
                 new RaftMember(id, found.member().storeUuid(), peerAddress, services, RaftMember.PRIORITY_DEFAULT);
-        CompletableFuture<Void> adopted = found.membership().isPresent()
+        CompletableFuture<Void> adopted = group.isPresent()
                 ? CompletableFuture.completedFuture(null)
                 : transport.adoptGroup(id, config.groupName(), founding);
         return adopted.thenCompose(done -> change(new MembershipChange.AddLearner(member)));
@@ -133,9 +130,7 @@ final class RaftAdminOperations implements AdminOperations {
 
     @Override
     public CompletableFuture<RaftAdminResult> checkRemoval(ReplicaId id) {
-        CompletableFuture<RaftAdminResult> answer = new CompletableFuture<>();
-        inbox.accept(new RaftLoopEvent.Judge(new MembershipChange.Remove(id), answer));
-        return answer;
+        return submit(answer -> new RaftLoopEvent.Judge(new MembershipChange.Remove(id), answer));
     }
 
     @Override
@@ -150,14 +145,17 @@ final class RaftAdminOperations implements AdminOperations {
 
     @Override
     public CompletableFuture<RaftAdminResult> transferLeadership(Optional<ReplicaId> to) {
-        CompletableFuture<RaftAdminResult> answer = new CompletableFuture<>();
-        inbox.accept(new RaftLoopEvent.Transfer(to, answer));
-        return answer;
+        return submit(answer -> new RaftLoopEvent.Transfer(to, answer));
     }
 
     private CompletableFuture<RaftAdminResult> change(MembershipChange change) {
+        return submit(answer -> new RaftLoopEvent.Change(change, answer));
+    }
+
+    private CompletableFuture<RaftAdminResult> submit(
+            Function<CompletableFuture<RaftAdminResult>, RaftLoopEvent> request) {
         CompletableFuture<RaftAdminResult> answer = new CompletableFuture<>();
-        inbox.accept(new RaftLoopEvent.Change(change, answer));
+        inbox.accept(request.apply(answer));
         return answer;
     }
 

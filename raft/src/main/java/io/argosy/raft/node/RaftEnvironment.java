@@ -1,6 +1,5 @@
 package io.argosy.raft.node;
 
-import java.time.Instant;
 import java.time.InstantSource;
 import java.util.UUID;
 import java.util.concurrent.ThreadFactory;
@@ -24,15 +23,4 @@ public record RaftEnvironment(
         Supplier<UUID> uuids,
         ThreadFactory threads,
         FatalErrorHandler failure,
-        InstantSource clock) {
-
-    /** Uses a wall clock that treats the monotonic clock as the time since 1970. */
-    public RaftEnvironment(
-            LongSupplier nanoClock,
-            RandomGenerator random,
-            Supplier<UUID> uuids,
-            ThreadFactory threads,
-            FatalErrorHandler failure) {
-        this(nanoClock, random, uuids, threads, failure, () -> Instant.EPOCH.plusNanos(nanoClock.getAsLong()));
-    }
-}
+        InstantSource clock) {}

@@ -104,8 +104,7 @@ public final class RaftServer implements RaftNode {
         this.readers = Executors.newFixedThreadPool(config.limits().readerThreads(), task -> thread("reader", task));
         this.loop = new CallerRunsWorker(
                 loopSignal, surroundings.nanoClock(), config.timing().tick().toNanos());
-        ReplicaEventLoop.WorkerSignals lanes =
-                new ReplicaEventLoop.WorkerSignals(loop, writerSignal, applierSignal, bulkSignal, readers);
+        var lanes = new ReplicaEventLoop.WorkerSignals(loop, writerSignal, applierSignal, bulkSignal, readers);
         this.replica = new ReplicaEventLoop(config, disk, store, stateMachine, transport, surroundings, lanes);
     }
 
@@ -190,12 +189,12 @@ public final class RaftServer implements RaftNode {
 
     @Override
     public void scrub(long bytesPerSecond) {
-        replica.scrub(bytesPerSecond);
+        replica.bulk().scrub(bytesPerSecond);
     }
 
     @Override
     public ScrubStatus scrubStatus() {
-        return replica.scrubStatus();
+        return replica.bulk().scrubStatus();
     }
 
     @Override

@@ -14,7 +14,6 @@ import io.argosy.raft.RaftRole;
 import io.argosy.raft.RaftStatus;
 import io.argosy.raft.ReplicaId;
 import io.argosy.raft.RoleChange;
-import io.argosy.raft.ScrubStatus;
 import io.argosy.raft.StateMachine;
 import io.argosy.raft.core.HardState;
 import io.argosy.raft.core.IndexRange;
@@ -85,7 +84,9 @@ final class ReplicaEventLoop implements SteppedWorker {
     private static final long SYNC_LOOK_MILLIS = 100;
 
     private final RaftConfig config;
+    private final ReplicaId self;
     private final ReplicaStore store;
+    private final RaftLog raftLog;
     private final StateMachine stateMachine;
     private final PeerTransport transport;
     private final RaftEnvironment surroundings;
@@ -183,7 +184,9 @@ final class ReplicaEventLoop implements SteppedWorker {
         this.readers = lanes.readers();
         this.config = config;
         this.evidence = new DiagnosticBundleWriter(disk, config);
+        this.self = config.self();
         this.store = store;
+        this.raftLog = store.log();
         this.stateMachine = stateMachine;
         this.transport = transport;
         this.surroundings = surroundings;
@@ -201,16 +204,15 @@ final class ReplicaEventLoop implements SteppedWorker {
         long durablyApplied = stateMachine.durableAppliedIndex();
         // If the log no longer has the entries that the state machine must apply next, the state machine has lost data
         // and needs a snapshot.
-        this.stateLost = durablyApplied < store.log().firstIndex() - 1;
-        RestoredRaftState restored =
-                store.restored(Math.max(durablyApplied, store.log().firstIndex() - 1));
+        this.stateLost = durablyApplied < raftLog.firstIndex() - 1;
+        RestoredRaftState restored = store.restored(Math.max(durablyApplied, raftLog.firstIndex() - 1));
         this.reached = restored.hardState().reached();
         this.membership = restored.membership().map(IndexedMembership::membership);
         this.voter = membership.filter(this::isVoterIn).isPresent();
         long now = surroundings.nanoClock().getAsLong();
         this.core = new RaftCore(
                 new RaftCoreConfig(
-                        config.self(),
+                        self,
                         store.storeUuid(),
                         timing.heartbeat().toNanos(),
                         timing.electionMin().toNanos(),
@@ -228,8 +230,7 @@ final class ReplicaEventLoop implements SteppedWorker {
         this.appliedIndex = durablyApplied;
         this.tail = new LogTailCache(limits.tailCacheBytes());
         this.recent = new EntryAgeTracker(now);
-        this.applier =
-                new LogApplier(stateMachine, durablyApplied, tail, store.log(), this::damageFound, lanes.applier());
+        this.applier = new LogApplier(stateMachine, durablyApplied, tail, raftLog, this::damageFound, lanes.applier());
         this.writer = new RaftLogWriter(
                 config, disk, store, transport, surroundings.nanoClock(), new WriterCallbacks(), lanes.writer());
         membership.ifPresent(this::followFlush);
@@ -238,11 +239,11 @@ final class ReplicaEventLoop implements SteppedWorker {
                     "this machine restarted with unsynced entries: the replica will not vote until a leader"
                             + " has resent them. If this happened to a majority of replicas, no leader can be elected:"
                             + " run 'argosy raft recover' replica={} term={} lastIndex={}",
-                    config.self(),
+                    self,
                     restored.hardState().term(),
                     restored.lastIndex());
         }
-        this.reads = new CommittedLogReader(tail, store.log(), readers, applier::targetIndex, this::damageFound);
+        this.reads = new CommittedLogReader(tail, raftLog, readers, applier::targetIndex, this::damageFound);
         this.bootstrapper = new GroupBootstrapper(
                 config, transport, surroundings.uuids(), this::describe, (group, members) -> adopt(group, members, 0));
         this.requests = new PendingAdminRequests(core, 2 * timing.electionMax().toNanos());
@@ -252,7 +253,7 @@ final class ReplicaEventLoop implements SteppedWorker {
                 stateMachine,
                 transport,
                 surroundings.nanoClock(),
-                new PeerLogServer(store.log(), applier::targetIndex, this::damageFound),
+                new PeerLogServer(raftLog, applier::targetIndex, this::damageFound),
                 limits.catchupBytesPerSecond(),
                 config.storage().scrub(),
                 manifest -> enqueue(new RaftLoopEvent.SnapshotComplete(manifest)),
@@ -267,30 +268,30 @@ final class ReplicaEventLoop implements SteppedWorker {
                     "the state is lost, it ends at entry {} and the log begins at {}: waiting for a snapshot from the"
                             + " leader replica={}",
                     durablyApplied,
-                    store.log().firstIndex(),
-                    config.self());
-            core.needSnapshot(store.log().firstIndex() - 1);
+                    raftLog.firstIndex(),
+                    self);
+            core.needSnapshot(raftLog.firstIndex() - 1);
         }
     }
 
     /** Reports to the core the index from which the local log has no trimmed or corrupt entries (D2). */
     private void reportLogRange() {
-        long completeFrom = store.log().firstIndex();
-        for (RaftStatus.CorruptRange damage : store.log().damage()) {
+        long completeFrom = raftLog.firstIndex();
+        for (RaftStatus.CorruptRange damage : raftLog.damage()) {
             completeFrom = Math.max(completeFrom, damage.toIndex() + 1);
         }
         core.setLogRange(completeFrom, stateMachine.neededFromIndex());
     }
 
     private List<LostEntryRange> damagedRanges() {
-        RaftLog disk = store.log();
-        return disk.damage().stream()
+
+        return raftLog.damage().stream()
                 .sorted(Comparator.comparingLong(RaftStatus.CorruptRange::fromIndex))
                 .map(damage -> new LostEntryRange(
                         damage.fromIndex(),
                         damage.toIndex(),
-                        disk.termKnown(damage.fromIndex()) && disk.termKnown(damage.toIndex()),
-                        disk.isDoubtful(damage.fromIndex()) && disk.isDoubtful(damage.toIndex())))
+                        raftLog.termKnown(damage.fromIndex()) && raftLog.termKnown(damage.toIndex()),
+                        raftLog.isDoubtful(damage.fromIndex()) && raftLog.isDoubtful(damage.toIndex())))
                 .toList();
     }
 
@@ -299,13 +300,12 @@ final class ReplicaEventLoop implements SteppedWorker {
         @Override
         public List<ReplicaId> peers() {
             Optional<ReplicaId> leader = view.leader();
+            Comparator<ReplicaId> leaderFirst = Comparator.comparing(id -> !leader.equals(Optional.of(id)));
             return membership.stream()
                     .flatMap(group -> group.members().stream())
                     .map(RaftMember::id)
-                    .filter(id -> !id.equals(config.self()))
-                    .sorted(Comparator.comparing(
-                                    (ReplicaId id) -> leader.filter(id::equals).isEmpty())
-                            .thenComparing(Comparator.naturalOrder()))
+                    .filter(id -> !id.equals(self))
+                    .sorted(leaderFirst.thenComparing(Comparator.naturalOrder()))
                     .toList();
         }
 
@@ -365,13 +365,13 @@ final class ReplicaEventLoop implements SteppedWorker {
             log.info(
                     "store is empty and belongs to no group: it waits to be bootstrapped or added"
                             + " replica={} group={} store={}",
-                    config.self(),
+                    self,
                     config.groupName(),
                     store.storeUuid());
         } else if (!voter) {
             log.warn(
                     "store is not a voter of its group: it waits to be added replica={} store={} membership={}",
-                    config.self(),
+                    self,
                     store.storeUuid(),
                     membership.get());
         }
@@ -404,7 +404,7 @@ final class ReplicaEventLoop implements SteppedWorker {
         }
         CoreSnapshot seen = view;
         if (closing || failed.get() || seen.role() != RaftRole.LEADER) {
-            listener.accept(new ProposeResult.NotLeader(seen.leader().filter(l -> !l.equals(config.self()))));
+            listener.accept(new ProposeResult.NotLeader(seen.leader().filter(l -> !l.equals(self))));
             return;
         }
         Optional<String> full = stateMachine.hasSpace()
@@ -448,7 +448,7 @@ final class ReplicaEventLoop implements SteppedWorker {
         CoreSnapshot seen = view;
         Optional<Membership> group = membership;
         return new RaftStatus(
-                config.self(),
+                self,
                 store.storeUuid(),
                 group.map(Membership::groupUuid),
                 group,
@@ -457,28 +457,20 @@ final class ReplicaEventLoop implements SteppedWorker {
                 seen.term(),
                 seen.leader(),
                 seen.handingOverTo(),
-                store.log().firstIndex(),
+                raftLog.firstIndex(),
                 seen.lastIndex(),
                 seen.durableIndex(),
                 seen.commitIndex(),
                 applier.appliedIndex(),
-                store.log().sizeBytes(),
-                store.log().spareBytes(),
+                raftLog.sizeBytes(),
+                raftLog.spareBytes(),
                 seen.peers(),
-                store.log().damage(),
+                raftLog.damage(),
                 writer.oldestPendingNanos(surroundings.nanoClock().getAsLong()) > electionMinNanos,
                 isOutOfSpace(),
                 isBackfilling(),
                 bulk.progress(),
                 failure);
-    }
-
-    void scrub(long bytesPerSecond) {
-        bulk.scrub(bytesPerSecond);
-    }
-
-    ScrubStatus scrubStatus() {
-        return bulk.scrubStatus();
     }
 
     CompletableFuture<UUID> bootstrap() {
@@ -500,7 +492,7 @@ final class ReplicaEventLoop implements SteppedWorker {
 
     /** Returns whether the log lacks older entries that the state machine still needs to read (D2). */
     private boolean isBackfilling() {
-        return membership.isPresent() && store.log().firstIndex() > Math.max(1, stateMachine.neededFromIndex());
+        return membership.isPresent() && raftLog.firstIndex() > Math.max(1, stateMachine.neededFromIndex());
     }
 
     /**
@@ -533,17 +525,17 @@ final class ReplicaEventLoop implements SteppedWorker {
     }
 
     private StoreDescription describe() {
-        return new StoreDescription(new RaftMember(config.self(), store.storeUuid()), membership);
+        return new StoreDescription(new RaftMember(self, store.storeUuid()), membership);
     }
 
     private CompletableFuture<Void> adopt(String groupName, Membership adopted, long recoveryEpoch) {
         CompletableFuture<Void> answer = new CompletableFuture<>();
         if (!groupName.equals(config.groupName())) {
-            answer.completeExceptionally(new IllegalStateException("replica " + config.self()
-                    + " is configured for group " + config.groupName() + ", not " + groupName));
-        } else if (adopted.hasOtherStore(config.self(), store.storeUuid())) {
-            answer.completeExceptionally(new IllegalStateException("replica " + config.self() + " is store "
-                    + store.storeUuid() + ", and its id belongs to another store in " + adopted));
+            answer.completeExceptionally(new IllegalStateException(
+                    "replica " + self + " is configured for group " + config.groupName() + ", not " + groupName));
+        } else if (adopted.hasOtherStore(self, store.storeUuid())) {
+            answer.completeExceptionally(new IllegalStateException("replica " + self + " is store " + store.storeUuid()
+                    + ", and its id belongs to another store in " + adopted));
         } else {
             writer.adopt(groupName, adopted, recoveryEpoch, answer);
         }
@@ -591,11 +583,6 @@ final class ReplicaEventLoop implements SteppedWorker {
         @Override
         public StoreDescription describeStore() {
             return describe();
-        }
-
-        @Override
-        public CompletableFuture<Void> adoptGroup(String groupName, Membership adopted) {
-            return adopt(groupName, adopted, 0);
         }
 
         @Override
@@ -757,7 +744,7 @@ final class ReplicaEventLoop implements SteppedWorker {
                 reconfigured(adopted.membership());
                 log.info(
                         "adopted into a group replica={} group={} membership={}",
-                        config.self(),
+                        self,
                         config.groupName(),
                         adopted.membership());
             }
@@ -766,24 +753,21 @@ final class ReplicaEventLoop implements SteppedWorker {
             followTrim();
             followLog();
         } else if (input instanceof RaftLoopEvent.DamageFound) {
-            if (!store.log().damage().isEmpty()) {
+            if (!raftLog.damage().isEmpty()) {
                 // The log has already logged each corrupt range separately.
                 log.error(
                         "entries are corrupt on this disk: they are not served, and this replica cannot be the"
                                 + " leader until it has fetched them from other replicas; no action is needed replica={} places={}",
-                        config.self(),
-                        store.log().damage().size());
+                        self,
+                        raftLog.damage().size());
             }
             followLog();
             bulk.checkLog();
         } else if (input instanceof RaftLoopEvent.LogRepaired) {
-            core.prepended(store.log().firstIndex(), store.log().terms());
+            core.prepended(raftLog.firstIndex(), raftLog.terms());
             followLog();
-            if (store.log().damage().isEmpty()) {
-                log.info(
-                        "the log is complete replica={} firstIndex={}",
-                        config.self(),
-                        store.log().firstIndex());
+            if (raftLog.damage().isEmpty()) {
+                log.info("the log is complete replica={} firstIndex={}", self, raftLog.firstIndex());
             }
         } else if (input instanceof RaftLoopEvent.Unrepairable found) {
             needSnapshotPast(found.entries());
@@ -824,7 +808,7 @@ final class ReplicaEventLoop implements SteppedWorker {
      * until the core knows that all trimmed entries are applied.
      */
     private void followTrim() {
-        long first = store.log().firstIndex();
+        long first = raftLog.firstIndex();
         trimAhead = core.installing() || first > appliedIndex + 1;
         if (!trimAhead) {
             core.trimmed(first);
@@ -838,7 +822,7 @@ final class ReplicaEventLoop implements SteppedWorker {
      */
     private void followLog() {
         List<LostEntryRange> lost = damagedRanges();
-        core.repaired(store.log().terms(), store.log().configs());
+        core.repaired(raftLog.terms(), raftLog.configs());
         core.damaged(lost);
         reportLogRange();
     }
@@ -849,7 +833,7 @@ final class ReplicaEventLoop implements SteppedWorker {
      */
     private void needSnapshotPast(IndexRange entries) {
         long appliedHere = applier.appliedIndex();
-        OptionalLong blocking = store.log().damage().stream()
+        OptionalLong blocking = raftLog.damage().stream()
                 .filter(damage -> damage.toIndex() > appliedHere && damage.toIndex() >= entries.from())
                 .mapToLong(damage -> Math.max(Math.max(damage.fromIndex(), appliedHere + 1), entries.from()))
                 .min();
@@ -860,7 +844,7 @@ final class ReplicaEventLoop implements SteppedWorker {
                     "cannot apply a corrupt entry that the other replicas have trimmed: waiting for a snapshot"
                             + " index={} replica={}",
                     blocking.getAsLong(),
-                    config.self());
+                    self);
             core.needSnapshot(blocking.getAsLong());
         }
     }
@@ -904,7 +888,7 @@ final class ReplicaEventLoop implements SteppedWorker {
                 "a snapshot is installed, the log continues after it index={} term={} replica={}",
                 manifest.index(),
                 manifest.term(),
-                config.self());
+                self);
     }
 
     /** Executes the core's effects. Safety depends on the order; see {@link RaftOutput}. */
@@ -955,7 +939,7 @@ final class ReplicaEventLoop implements SteppedWorker {
                             + " leader has resent them. If no replica has them, no leader can be elected: run 'argosy"
                             + " raft recover' to continue with the longest log replica={} upToIndex={} upToTerm={}"
                             + " lastIndex={}",
-                    config.self(),
+                    self,
                     next.reached().index(),
                     next.reached().term(),
                     core.lastIndex());
@@ -972,7 +956,7 @@ final class ReplicaEventLoop implements SteppedWorker {
                             + " applies, change it with 'argosy raft flush' replica={}",
                     inForce.flush(),
                     config.storage().flush(),
-                    config.self());
+                    self);
         }
     }
 
@@ -982,7 +966,7 @@ final class ReplicaEventLoop implements SteppedWorker {
             return;
         }
         CountDownLatch synced = new CountDownLatch(1);
-        writer.change(store.log()::sync, synced::countDown);
+        writer.change(raftLog::sync, synced::countDown);
         try {
             while (!synced.await(SYNC_LOOK_MILLIS, TimeUnit.MILLISECONDS)) {
                 if (failed.get() || closing) {
@@ -1005,12 +989,12 @@ final class ReplicaEventLoop implements SteppedWorker {
                 "membership voters={} learners={} replica={} group={}",
                 inForce.voters(),
                 inForce.learners(),
-                config.self(),
+                self,
                 config.groupName());
     }
 
     private boolean isVoterIn(Membership inForce) {
-        return inForce.voter(config.self())
+        return inForce.voter(self)
                 .filter(member -> member.isStore(store.storeUuid()))
                 .isPresent();
     }
@@ -1021,7 +1005,7 @@ final class ReplicaEventLoop implements SteppedWorker {
                 change.role(),
                 change.term(),
                 change.leader().map(ReplicaId::toString).orElse("unknown"),
-                config.self(),
+                self,
                 config.groupName(),
                 core.lastIndex(),
                 core.commitIndex());
@@ -1039,7 +1023,8 @@ final class ReplicaEventLoop implements SteppedWorker {
     /** Reads entries for a follower from the tail cache, or from the disk on the reader pool. */
     private void serve(RaftOutput.LogRead read) {
         long durable = core.durableIndex();
-        List<LogEntry> run = tail.run(read.fromIndex(), core.lastIndex(), read.bytesMax(), Integer.MAX_VALUE);
+        long from = read.fromIndex();
+        List<LogEntry> run = tail.run(from, core.lastIndex(), read.bytesMax(), Integer.MAX_VALUE);
         if (!run.isEmpty()) {
             core.logRead(read.peer(), read.session(), run);
             return;
@@ -1048,13 +1033,9 @@ final class ReplicaEventLoop implements SteppedWorker {
             readers.execute(() -> {
                 List<LogEntry> entries = List.of();
                 try {
-                    entries = reads.readFromDisk(read.fromIndex(), durable, read.bytesMax());
+                    entries = reads.readFromDisk(from, durable, read.bytesMax());
                 } catch (RuntimeException e) {
-                    log.warn(
-                            "cannot read entries for a follower peer={} fromIndex={}",
-                            read.peer(),
-                            read.fromIndex(),
-                            e);
+                    log.warn("cannot read entries for a follower peer={} fromIndex={}", read.peer(), from, e);
                 }
                 enqueue(new RaftLoopEvent.LogReadCompleted(read.peer(), read.session(), entries));
             });
@@ -1076,7 +1057,7 @@ final class ReplicaEventLoop implements SteppedWorker {
     }
 
     private NotLeaderException notLeading() {
-        return new NotLeaderException("replica " + config.self() + " is not the leader of group " + config.groupName());
+        return new NotLeaderException("replica " + self + " is not the leader of group " + config.groupName());
     }
 
     // -------------------------------------------------------------------------------------------------- shutdown
@@ -1144,7 +1125,7 @@ final class ReplicaEventLoop implements SteppedWorker {
         failure = Optional.of(lane + ": " + cause + (disk ? "" : "; evidence: " + bundle));
         log.error(
                 "replica is stopping because it cannot continue safely replica={} group={} thread={} evidence={}",
-                config.self(),
+                self,
                 config.groupName(),
                 lane,
                 bundle,

@@ -176,11 +176,9 @@ final class SnapshotFetcher {
 
     private void updateProgress() {
         IncomingSnapshot receiving = incoming.orElseThrow();
-        progress = Optional.of(new CatchUpProgress(
-                "snapshot",
-                source.orElseThrow(),
-                receiving.receivedBytes(),
-                receiving.manifest().sizeBytes()));
+        long totalBytes = receiving.manifest().sizeBytes();
+        progress = Optional.of(
+                new CatchUpProgress("snapshot", source.orElseThrow(), receiving.receivedBytes(), totalBytes));
     }
 
     /**

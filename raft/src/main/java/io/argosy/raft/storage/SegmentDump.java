@@ -1,5 +1,8 @@
 package io.argosy.raft.storage;
 
+import static io.argosy.raft.storage.SegmentRecordHeader.HEAD_BYTES;
+import static io.argosy.raft.storage.SegmentRecordHeader.SECTOR_BYTES;
+
 import io.argosy.raft.LogEntry;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -57,8 +60,7 @@ public final class SegmentDump {
     private void run() throws IOException {
         Optional<SegmentHeader> header = SegmentHeader.read(file);
         if (header.isEmpty()) {
-            sink.accept(new CorruptData(
-                    0, "segment header is unreadable in both copies: the file is not a segment, or is corrupt"));
+            reportCorrupt(0, "segment header is unreadable in both copies: the file is not a segment, or is corrupt");
             return;
         }
         long epoch = header.get().epoch();
@@ -69,12 +71,10 @@ public final class SegmentDump {
         while (position + SegmentRecordHeader.OVERHEAD_BYTES <= end) {
             Optional<SegmentRecordHeader> batch = head(position, epoch);
             if (batch.isEmpty() || position + batch.get().unpaddedBytes() > end) {
-                long next = nextHead(position + SegmentRecordHeader.SECTOR_BYTES, epoch);
+                long next = nextHead(position + SECTOR_BYTES, epoch);
                 if (!isZero(position, next)) {
-                    sink.accept(
-                            next == end
-                                    ? new TrailingData(position)
-                                    : new CorruptData(position, "no intact record up to position " + next));
+                    String detail = "no intact record up to position " + next;
+                    sink.accept(next == end ? new TrailingData(position) : new CorruptData(position, detail));
                 }
                 position = next;
                 if (position < end) {
@@ -83,7 +83,7 @@ public final class SegmentDump {
                 continue;
             }
             if (batch.get().prevChain() != chain) {
-                sink.accept(new CorruptData(position, "does not follow the record before it"));
+                reportCorrupt(position, "does not follow the record before it");
             }
             chain = batch.get().crc();
             record(position, batch.get());
@@ -92,8 +92,11 @@ public final class SegmentDump {
     }
 
     private Optional<SegmentRecordHeader> head(long position, long epoch) throws IOException {
-        return SegmentRecordHeader.decode(
-                load(position, SegmentRecordHeader.HEAD_BYTES), 0, checksums, epoch, position);
+        return SegmentRecordHeader.decode(load(position, HEAD_BYTES), 0, checksums, epoch, position);
+    }
+
+    private void reportCorrupt(long position, String detail) {
+        sink.accept(new CorruptData(position, detail));
     }
 
     private ByteBuffer load(long position, int bytes) throws IOException {
@@ -108,32 +111,29 @@ public final class SegmentDump {
             return;
         }
         sink.accept(new RecordHead(position, batch.firstIndex(), batch.lastIndex(), batch.term(), batch.recordBytes()));
-        long bodyPosition = position + SegmentRecordHeader.HEAD_BYTES;
+        long bodyPosition = position + HEAD_BYTES;
         ByteBuffer body = load(bodyPosition, batch.bodyBytes());
         while (body.hasRemaining()) {
             int frame = body.position();
+            long at = bodyPosition + frame;
             LogEntry.DecodeResult decoded = LogEntry.decode(body);
             if (decoded instanceof LogEntry.DecodeResult.Whole whole) {
-                sink.accept(new IntactEntry(bodyPosition + frame, whole.entry()));
+                sink.accept(new IntactEntry(at, whole.entry()));
             } else if (decoded instanceof LogEntry.DecodeResult.BadPayload bad) {
-                sink.accept(new CorruptData(
-                        bodyPosition + frame,
+                reportCorrupt(
+                        at,
                         "payload of index " + bad.index() + " at term " + bad.term() + " fails its checksum, "
-                                + bad.payloadBytes() + " bytes"));
+                                + bad.payloadBytes() + " bytes");
                 body.position(frame + LogEntry.HEADER_BYTES + bad.payloadBytes());
             } else {
-                sink.accept(new CorruptData(
-                        bodyPosition + frame,
-                        "the rest of this record, up to index " + batch.lastIndex() + ", cannot be parsed"));
+                reportCorrupt(at, "the rest of this record, up to index " + batch.lastIndex() + ", cannot be parsed");
                 return;
             }
         }
     }
 
     private long nextHead(long from, long epoch) throws IOException {
-        for (long position = from;
-                position + SegmentRecordHeader.HEAD_BYTES <= end;
-                position += SegmentRecordHeader.SECTOR_BYTES) {
+        for (long position = from; position + HEAD_BYTES <= end; position += SECTOR_BYTES) {
             if (head(position, epoch).isPresent()) {
                 return position;
             }

@@ -2,13 +2,11 @@ package io.argosy.raft.transport;
 
 import io.argosy.proto.v1.BulkRequest;
 import io.argosy.proto.v1.BulkResponse;
-import io.argosy.proto.v1.RaftPeerGrpc;
 import io.argosy.wire.auth.PeerProver;
 import io.grpc.ManagedChannel;
 import java.net.InetSocketAddress;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 
 /**
  * A dedicated connection to one peer for {@link BulkTransfer} transfers, so that appends never wait behind a chunk (R43). It is
@@ -17,7 +15,7 @@ import java.util.concurrent.TimeUnit;
 final class BulkPeerConnection implements AutoCloseable {
 
     /** The request timeout, which includes the time for the peer to take a snapshot. */
-    private static final long CALL_SECONDS = 60;
+    private static final long CALL_MILLIS = 60_000;
 
     private final InetSocketAddress address;
     private final PeerProver prover;
@@ -25,7 +23,7 @@ final class BulkPeerConnection implements AutoCloseable {
     private Optional<AuthenticatedChannel> current = Optional.empty();
     private boolean closed;
 
-    private record AuthenticatedChannel(ManagedChannel channel, CompletableFuture<ManagedChannel> proof) {}
+    private record AuthenticatedChannel(ManagedChannel channel, CompletableFuture<Void> proof) {}
 
     BulkPeerConnection(InetSocketAddress address, PeerProver prover, int inboundBytesMax) {
         this.address = address;
@@ -36,9 +34,8 @@ final class BulkPeerConnection implements AutoCloseable {
     CompletableFuture<BulkResponse> call(BulkRequest request) {
         AuthenticatedChannel used = connection();
         return used.proof
-                .thenCompose(channel -> GrpcPeerTransport.completable(RaftPeerGrpc.newFutureStub(channel)
-                        .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS)
-                        .bulk(request)))
+                .<BulkResponse>thenCompose(proved -> GrpcPeerTransport.unary(
+                        used.channel, CALL_MILLIS, (stub, answer) -> stub.bulk(request, answer)))
                 .whenComplete((answer, failure) -> {
                     if (failure != null) {
                         forget(used);
@@ -52,8 +49,7 @@ final class BulkPeerConnection implements AutoCloseable {
         }
         if (current.isEmpty()) {
             ManagedChannel channel = prover.connect(address, inboundBytesMax);
-            current = Optional.of(
-                    new AuthenticatedChannel(channel, prover.prove(channel).thenApply(done -> channel)));
+            current = Optional.of(new AuthenticatedChannel(channel, prover.prove(channel)));
         }
         return current.get();
     }

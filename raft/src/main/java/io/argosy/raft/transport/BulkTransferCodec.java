@@ -1,5 +1,7 @@
 package io.argosy.raft.transport;
 
+import static io.argosy.raft.transport.BulkTransfer.PART_BYTES_MAX;
+
 import com.google.protobuf.ByteString;
 import io.argosy.proto.v1.BulkRefusal;
 import io.argosy.proto.v1.BulkRequest;
@@ -12,6 +14,7 @@ import io.argosy.proto.v1.SnapshotOpened;
 import io.argosy.proto.v1.SnapshotPart;
 import io.argosy.proto.v1.StreamOpen;
 import io.argosy.raft.LogEntry;
+import io.argosy.raft.transport.BulkTransfer.LogChunk;
 import io.argosy.raft.transport.RaftFrameCodec.BadFrameException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -48,10 +51,7 @@ final class BulkTransferCodec {
             case OPEN_SNAPSHOT -> new BulkTransfer.OpenSnapshot();
             case READ_SNAPSHOT -> {
                 ReadSnapshot r = in.getReadSnapshot();
-                if (r.getBytes() < 0
-                        || r.getBytes() > BulkTransfer.PART_BYTES_MAX
-                        || r.getFile() < 0
-                        || r.getOffset() < 0) {
+                if (r.getBytes() < 0 || r.getBytes() > PART_BYTES_MAX || r.getFile() < 0 || r.getOffset() < 0) {
                     throw new BadFrameException("part of " + r.getBytes() + " bytes at " + r.getOffset());
                 }
                 yield new BulkTransfer.ReadSnapshot(r.getSnapshotId(), r.getFile(), r.getOffset(), r.getBytes());
@@ -59,7 +59,7 @@ final class BulkTransferCodec {
             case READ_LOG -> {
                 ReadLog r = in.getReadLog();
                 if (r.getBytesMax() < 0
-                        || r.getBytesMax() > BulkTransfer.PART_BYTES_MAX
+                        || r.getBytesMax() > PART_BYTES_MAX
                         || r.getFromIndex() < 1
                         || r.getToIndex() < r.getFromIndex()) {
                     throw new BadFrameException("log from " + r.getFromIndex() + " to " + r.getToIndex());
@@ -80,18 +80,12 @@ final class BulkTransferCodec {
             out.setPart(SnapshotPart.newBuilder()
                     .setBytes(ByteString.copyFrom(a.bytes().duplicate()))
                     .setCrc(a.crc()));
-        } else if (answer instanceof BulkTransfer.LogChunk a) {
-            ByteBuffer entries = ByteBuffer.allocate(
-                    a.entries().stream().mapToInt(LogEntry::frameBytes).sum());
-            for (LogEntry entry : a.entries()) {
-                entry.encodeHeader(entries);
-                entries.put(entry.payload());
-            }
+        } else if (answer instanceof LogChunk a) {
             out.setLog(LogPart.newBuilder()
                     .setPrevTerm(a.prevTerm())
                     .setFirstIndex(a.firstIndex())
                     .setCommittedIndex(a.committedIndex())
-                    .setEntries(ByteString.copyFrom(entries.flip())));
+                    .setEntries(RaftFrameCodec.encodeEntries(a.entries())));
         } else if (answer instanceof BulkTransfer.Rejected a) {
             out.setRefused(BulkRefusal.newBuilder()
                     .setReason(
@@ -121,11 +115,8 @@ final class BulkTransferCodec {
                         in.getPart().getCrc());
             case LOG -> {
                 LogPart part = in.getLog();
-                yield new BulkTransfer.LogChunk(
-                        part.getPrevTerm(),
-                        part.getFirstIndex(),
-                        part.getCommittedIndex(),
-                        entries(part.getEntries().asReadOnlyByteBuffer()));
+                List<LogEntry> entries = entries(part.getEntries().asReadOnlyByteBuffer());
+                yield new LogChunk(part.getPrevTerm(), part.getFirstIndex(), part.getCommittedIndex(), entries);
             }
             case REFUSED ->
                 new BulkTransfer.Rejected(

@@ -1,8 +1,7 @@
 package io.argosy.raft.transport;
 
-import com.google.common.util.concurrent.FutureCallback;
-import com.google.common.util.concurrent.Futures;
-import com.google.common.util.concurrent.ListenableFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
 import com.google.protobuf.ByteString;
 import io.argosy.proto.v1.AdoptGroupRequest;
 import io.argosy.proto.v1.AdoptGroupResponse;
@@ -12,6 +11,7 @@ import io.argosy.proto.v1.DescribeStoreRequest;
 import io.argosy.proto.v1.DescribeStoreResponse;
 import io.argosy.proto.v1.RaftFrame;
 import io.argosy.proto.v1.RaftPeerGrpc;
+import io.argosy.proto.v1.RaftPeerGrpc.RaftPeerStub;
 import io.argosy.proto.v1.StreamOpen;
 import io.argosy.proto.v1.TellTimeRequest;
 import io.argosy.proto.v1.TellTimeResponse;
@@ -23,14 +23,15 @@ import io.argosy.raft.RaftMember;
 import io.argosy.raft.ReplicaId;
 import io.argosy.raft.core.RaftMessage;
 import io.argosy.raft.transport.RaftFrameCodec.BadFrameException;
-import io.argosy.wire.auth.ClusterSecret;
 import io.argosy.wire.auth.PeerAuthenticator;
 import io.argosy.wire.auth.PeerCredentials;
 import io.argosy.wire.auth.PeerProver;
-import io.argosy.wire.grpc.DeferredServiceRegistry;
+import io.argosy.wire.grpc.DaemonThreads;
 import io.argosy.wire.grpc.MarshallerOverrides;
 import io.argosy.wire.grpc.PeerEndpoints;
+import io.argosy.wire.grpc.UnaryResponseFuture;
 import io.argosy.wire.name.HostPortFormat;
+import io.grpc.Channel;
 import io.grpc.HandlerRegistry;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
@@ -59,7 +60,7 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Function;
+import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -117,34 +118,12 @@ public final class GrpcPeerTransport implements PeerTransport {
     private record StreamKey(ReplicaId from, PeerStreamKind kind) {}
 
     /**
-     * Creates a transport with recovery epoch 0 and no additional services.
-     *
-     * @param random adds jitter to reconnects and seeds the session IDs, which must differ from the previous process's
-     * @param nanoClock a monotonic clock, used to rate-limit log lines
-     * @param clock receives the samples of the peers' clocks
-     */
-    public GrpcPeerTransport(
-            RaftConfig config,
-            UUID storeUuid,
-            ClusterSecret secret,
-            SecureRandom random,
-            LongSupplier nanoClock,
-            GroupClock clock) {
-        this(
-                config,
-                storeUuid,
-                () -> 0,
-                PeerCredentials.of(secret, random),
-                random,
-                nanoClock,
-                clock,
-                new DeferredServiceRegistry());
-    }
-
-    /**
      * Creates a transport whose authenticated listener also hosts services of the layer above.
      *
      * @param recoveryEpoch supplies the store's recovery epoch; peers with a different epoch are rejected
+     * @param random adds jitter to reconnects and seeds the session IDs, which must differ from the previous process's
+     * @param nanoClock a monotonic clock, used to rate-limit log lines
+     * @param clock receives the samples of the peers' clocks
      * @param moreServices the additional services, which may be registered after startup because they depend on the
      *     node
      */
@@ -168,11 +147,7 @@ public final class GrpcPeerTransport implements PeerTransport {
         this.incarnations = new DuplicatePeerDetector(random.nextLong() | 1);
         this.nanoClock = nanoClock;
         this.clock = clock;
-        this.timer = new ScheduledThreadPoolExecutor(1, task -> {
-            Thread thread = new Thread(task, "raft-dialer-" + config.self());
-            thread.setDaemon(true);
-            return thread;
-        });
+        this.timer = new ScheduledThreadPoolExecutor(1, DaemonThreads.named("raft-dialer-" + config.self()));
         timer.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
         this.dialing = new OutboundPeerStream.ConnectionContext(timer, prover, random, inboundBytesMax);
     }
@@ -182,7 +157,7 @@ public final class GrpcPeerTransport implements PeerTransport {
         listener = Optional.of(toTell);
         NettyServerBuilder builder = PeerEndpoints.listener(config.listen(), inboundBytesMax);
         authenticator.guard(builder);
-        builder.addService(MarshallerOverrides.aliasing(new RaftPeerService(toTell).bindService()));
+        builder.addService(MarshallerOverrides.aliasing(new RaftPeerService().bindService()));
         builder.fallbackHandlerRegistry(moreServices);
         try {
             server = Optional.of(builder.build().start());
@@ -202,15 +177,16 @@ public final class GrpcPeerTransport implements PeerTransport {
     /** Samples the peer's clock. Older versions do not support this request, so their clocks are not compared. */
     private void sampleClock(ReplicaId peer) {
         Optional.ofNullable(links.get(peer))
-                .flatMap(byKind -> Objects.requireNonNull(byKind.get(PeerStreamKind.CONTROL))
-                        .connection())
+                .map(byKind -> byKind.get(PeerStreamKind.CONTROL))
+                .flatMap(OutboundPeerStream::connection)
                 .ifPresent(channel -> {
                     long askedNanos = nanoClock.getAsLong();
-                    var unused = completable(RaftPeerGrpc.newFutureStub(channel)
-                                    .withDeadlineAfter(CLOCK_MILLIS, TimeUnit.MILLISECONDS)
-                                    .tellTime(TellTimeRequest.getDefaultInstance()))
-                            .thenAccept(told ->
-                                    clock.recordSample(peer, told.getMillis(), askedNanos, nanoClock.getAsLong()));
+                    CompletableFuture<TellTimeResponse> told = unary(
+                            channel,
+                            CLOCK_MILLIS,
+                            (stub, answer) -> stub.tellTime(TellTimeRequest.getDefaultInstance(), answer));
+                    var unused = told.thenAccept(
+                            time -> clock.recordSample(peer, time.getMillis(), askedNanos, nanoClock.getAsLong()));
                 });
     }
 
@@ -247,7 +223,7 @@ public final class GrpcPeerTransport implements PeerTransport {
             long queueBytesMax = kind == PeerStreamKind.CONTROL
                     ? CONTROL_QUEUE_BYTES_MAX
                     : 2L * config.limits().windowBytes() + config.limits().batchBytesMax();
-            StreamEventHandler events = new StreamEventHandler(peer, kind, up, listener.get());
+            StreamEventHandler events = new StreamEventHandler(peer, kind, up);
             byKind.put(kind, new OutboundPeerStream(peer, address.get(), kind, dialing, queueBytesMax, events));
         }
         links.put(peer, Map.copyOf(byKind));
@@ -290,9 +266,7 @@ public final class GrpcPeerTransport implements PeerTransport {
      * order.
      */
     private Optional<InetSocketAddress> addressOf(ReplicaId peer) {
-        Optional<InetSocketAddress> configured =
-                Optional.ofNullable(config.peers().get(peer));
-        return configured
+        return Optional.ofNullable(config.peers().get(peer))
                 .or(() -> membership
                         .flatMap(m -> m.member(peer))
                         .map(RaftMember::peerAddress)
@@ -316,8 +290,11 @@ public final class GrpcPeerTransport implements PeerTransport {
 
     @Override
     public CompletableFuture<StoreDescription> describeStore(ReplicaId peer) {
-        return call(peer, stub -> stub.describeStore(DescribeStoreRequest.getDefaultInstance()))
-                .thenApply(GrpcPeerTransport::decode);
+        return describe(peer).thenApply(GrpcPeerTransport::decode);
+    }
+
+    private CompletableFuture<DescribeStoreResponse> describe(ReplicaId peer) {
+        return call(peer, (stub, answer) -> stub.describeStore(DescribeStoreRequest.getDefaultInstance(), answer));
     }
 
     @Override
@@ -327,7 +304,8 @@ public final class GrpcPeerTransport implements PeerTransport {
                 .setMembership(encoded(adopted))
                 .setRecoveryEpoch(recoveryEpoch.getAsLong())
                 .build();
-        return call(peer, stub -> stub.adoptGroup(request)).thenApply(answer -> null);
+        CompletableFuture<AdoptGroupResponse> done = call(peer, (stub, answer) -> stub.adoptGroup(request, answer));
+        return done.thenApply(answer -> null);
     }
 
     @Override
@@ -336,8 +314,7 @@ public final class GrpcPeerTransport implements PeerTransport {
         synchronized (bulkLinks) {
             Optional<InetSocketAddress> address = addressOf(peer);
             if (address.isEmpty() || membership.isEmpty()) {
-                return CompletableFuture.failedFuture(
-                        new IllegalStateException("no connection to replica " + peer + " yet"));
+                return failedFuture(new IllegalStateException("no connection to replica " + peer + " yet"));
             }
             link = bulkLinks.computeIfAbsent(peer, p -> new BulkPeerConnection(address.get(), prover, inboundBytesMax));
         }
@@ -385,12 +362,6 @@ public final class GrpcPeerTransport implements PeerTransport {
         }
     }
 
-    /** Queries the incarnation ID of the process at the peer's address. The result is 0 if it reports none. */
-    private CompletableFuture<Long> incarnationAt(ReplicaId peer) {
-        return call(peer, stub -> stub.describeStore(DescribeStoreRequest.getDefaultInstance()))
-                .thenApply(DescribeStoreResponse::getIncarnation);
-    }
-
     private String where(ReplicaId peer) {
         return addressOf(peer).map(HostPortFormat::text).orElse("an unknown address");
     }
@@ -409,37 +380,23 @@ public final class GrpcPeerTransport implements PeerTransport {
     }
 
     /** Makes a one-off request on a new connection. Used for rare requests before streams exist. */
-    private <T> CompletableFuture<T> call(
-            ReplicaId peer, Function<RaftPeerGrpc.RaftPeerFutureStub, ListenableFuture<T>> call) {
+    private <T> CompletableFuture<T> call(ReplicaId peer, BiConsumer<RaftPeerStub, StreamObserver<T>> call) {
         Optional<InetSocketAddress> address = addressOf(peer);
         if (address.isEmpty()) {
-            return CompletableFuture.failedFuture(
-                    new IllegalArgumentException("no address is known for replica " + peer));
+            return failedFuture(new IllegalArgumentException("no address is known for replica " + peer));
         }
         ManagedChannel channel = prover.connect(address.get(), inboundBytesMax);
         return prover.prove(channel)
-                .thenCompose(proved -> completable(call.apply(RaftPeerGrpc.newFutureStub(channel)
-                        .withDeadlineAfter(CALL_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS))))
+                .thenCompose(proved -> unary(channel, CALL_TIMEOUT.toMillis(), call))
                 .whenComplete((answer, failure) -> channel.shutdown());
     }
 
-    static <T> CompletableFuture<T> completable(ListenableFuture<T> future) {
-        CompletableFuture<T> completable = new CompletableFuture<>();
-        Futures.addCallback(
-                future,
-                new FutureCallback<>() {
-                    @Override
-                    public void onSuccess(@Nullable T answer) {
-                        completable.complete(Objects.requireNonNull(answer));
-                    }
-
-                    @Override
-                    public void onFailure(Throwable failure) {
-                        completable.completeExceptionally(failure);
-                    }
-                },
-                Runnable::run);
-        return completable;
+    /** Makes a unary call with a deadline on an authenticated channel. */
+    static <T> CompletableFuture<T> unary(
+            Channel channel, long timeoutMillis, BiConsumer<RaftPeerStub, StreamObserver<T>> call) {
+        UnaryResponseFuture<T> response = new UnaryResponseFuture<>();
+        call.accept(RaftPeerGrpc.newStub(channel).withDeadlineAfter(timeoutMillis, TimeUnit.MILLISECONDS), response);
+        return response.future();
     }
 
     private static StoreDescription decode(DescribeStoreResponse answer) {
@@ -447,10 +404,8 @@ public final class GrpcPeerTransport implements PeerTransport {
             Optional<Membership> group = answer.getGroupUuid().isEmpty()
                     ? Optional.empty()
                     : Optional.of(membership(answer.getMembership()));
-            return new StoreDescription(
-                    new RaftMember(
-                            new ReplicaId(answer.getReplicaId()), RaftFrameCodec.decodeUuid(answer.getStoreUuid())),
-                    group);
+            ReplicaId id = new ReplicaId(answer.getReplicaId());
+            return new StoreDescription(new RaftMember(id, RaftFrameCodec.decodeUuid(answer.getStoreUuid())), group);
         } catch (BadFrameException | IllegalArgumentException e) {
             throw Status.INTERNAL.withDescription(e.getMessage()).asRuntimeException();
         }
@@ -491,11 +446,6 @@ public final class GrpcPeerTransport implements PeerTransport {
     /** Returns descriptions of the duplicate processes that recently tried to connect, for operators. */
     public List<String> recentCopies() {
         return incarnations.recentCopies(nanoClock.getAsLong());
-    }
-
-    /** Returns the bound port, which differs from the configured port if that is 0. */
-    public int port() {
-        return server.map(Server::getPort).orElseThrow(() -> new IllegalStateException("not started"));
     }
 
     @Override
@@ -545,15 +495,14 @@ public final class GrpcPeerTransport implements PeerTransport {
         if (open.getToId() != config.self().value()) {
             return precondition(us + " was called as replica " + open.getToId());
         }
-        if (open.getFromId() < 1
-                || open.getFromId() > ReplicaId.MAX
-                || open.getFromId() == config.self().value()) {
-            return precondition(us + " was called by a replica " + open.getFromId());
+        int fromId = open.getFromId();
+        if (fromId < 1 || fromId > ReplicaId.MAX || fromId == config.self().value()) {
+            return precondition(us + " was called by a replica " + fromId);
         }
         UUID store = RaftFrameCodec.decodeUuid(open.getFromStoreUuid());
-        ReplicaId sender = new ReplicaId(open.getFromId());
+        ReplicaId sender = new ReplicaId(fromId);
         if (ours.hasOtherStore(sender, store)) {
-            return denied("replica " + open.getFromId() + " is store "
+            return denied("replica " + fromId + " is store "
                     + ours.member(sender).orElseThrow().storeUuid() + " in the group of " + us
                     + ", the caller is store " + store);
         }
@@ -568,19 +517,22 @@ public final class GrpcPeerTransport implements PeerTransport {
         return Optional.of(Status.PERMISSION_DENIED.withDescription(text));
     }
 
+    private static void fail(StreamObserver<?> answer, Status status, @Nullable String description) {
+        answer.onError(status.withDescription(description).asRuntimeException());
+    }
+
     private final class StreamEventHandler implements OutboundPeerStream.StreamListener {
         private final ReplicaId peer;
         private final PeerStreamKind kind;
         /** Whether the peer was seen alive since it was last reported dead. Shared by all streams to the peer. */
         private final AtomicBoolean up;
 
-        private final PeerListener toTell;
+        private final PeerListener toTell = listener.orElseThrow();
 
-        StreamEventHandler(ReplicaId peer, PeerStreamKind kind, AtomicBoolean up, PeerListener toTell) {
+        StreamEventHandler(ReplicaId peer, PeerStreamKind kind, AtomicBoolean up) {
             this.peer = peer;
             this.kind = kind;
             this.up = up;
-            this.toTell = toTell;
         }
 
         @Override
@@ -638,20 +590,16 @@ public final class GrpcPeerTransport implements PeerTransport {
 
     private final class RaftPeerService extends RaftPeerGrpc.RaftPeerImplBase {
 
-        private final PeerListener toTell;
-
-        RaftPeerService(PeerListener toTell) {
-            this.toTell = toTell;
-        }
+        private final PeerListener toTell = listener.orElseThrow();
 
         @Override
         public StreamObserver<RaftFrame> control(StreamObserver<RaftFrame> answers) {
-            return new InboundStream(PeerStreamKind.CONTROL, answers, toTell);
+            return new InboundStream(PeerStreamKind.CONTROL, answers);
         }
 
         @Override
         public StreamObserver<RaftFrame> append(StreamObserver<RaftFrame> answers) {
-            return new InboundStream(PeerStreamKind.APPEND, answers, toTell);
+            return new InboundStream(PeerStreamKind.APPEND, answers);
         }
 
         @Override
@@ -665,8 +613,7 @@ public final class GrpcPeerTransport implements PeerTransport {
                 }
                 decoded = BulkTransferCodec.decode(request);
             } catch (BadFrameException e) {
-                answer.onError(
-                        Status.INVALID_ARGUMENT.withDescription(e.getMessage()).asRuntimeException());
+                fail(answer, Status.INVALID_ARGUMENT, e.getMessage());
                 return;
             }
             var unused = toTell.bulk(new ReplicaId(request.getOpen().getFromId()), decoded)
@@ -675,10 +622,7 @@ public final class GrpcPeerTransport implements PeerTransport {
                             answer.onNext(BulkTransferCodec.encode(given));
                             answer.onCompleted();
                         } else {
-                            answer.onError(Status.UNAVAILABLE
-                                    .withDescription(String.valueOf(failure.getMessage()))
-                                    .withCause(failure)
-                                    .asRuntimeException());
+                            fail(answer, Status.UNAVAILABLE.withCause(failure), String.valueOf(failure.getMessage()));
                         }
                     });
         }
@@ -712,8 +656,7 @@ public final class GrpcPeerTransport implements PeerTransport {
             try {
                 adopted = membership(request.getMembership());
             } catch (IllegalArgumentException e) {
-                answer.onError(
-                        Status.INVALID_ARGUMENT.withDescription(e.getMessage()).asRuntimeException());
+                fail(answer, Status.INVALID_ARGUMENT, e.getMessage());
                 return;
             }
             var unused = toTell.adoptGroup(request.getGroupName(), adopted, request.getRecoveryEpoch())
@@ -723,10 +666,7 @@ public final class GrpcPeerTransport implements PeerTransport {
                             answer.onCompleted();
                         } else {
                             Throwable cause = failure.getCause() == null ? failure : failure.getCause();
-                            answer.onError(Status.FAILED_PRECONDITION
-                                    .withDescription(cause.getMessage())
-                                    .withCause(cause)
-                                    .asRuntimeException());
+                            fail(answer, Status.FAILED_PRECONDITION.withCause(cause), cause.getMessage());
                         }
                     });
         }
@@ -737,7 +677,7 @@ public final class GrpcPeerTransport implements PeerTransport {
 
         private final PeerStreamKind kind;
         private final StreamObserver<RaftFrame> answers;
-        private final PeerListener toTell;
+        private final PeerListener toTell = listener.orElseThrow();
         /**
          * The accepted sender. Set by the gRPC thread, or by the thread that verified the process at the peer's
          * address.
@@ -748,10 +688,9 @@ public final class GrpcPeerTransport implements PeerTransport {
         private final @Nullable SocketAddress caller = PeerAuthenticator.REMOTE_ADDRESS.get();
         private volatile boolean done;
 
-        InboundStream(PeerStreamKind kind, StreamObserver<RaftFrame> answers, PeerListener toTell) {
+        InboundStream(PeerStreamKind kind, StreamObserver<RaftFrame> answers) {
             this.kind = kind;
             this.answers = answers;
-            this.toTell = toTell;
         }
 
         @Override
@@ -781,9 +720,8 @@ public final class GrpcPeerTransport implements PeerTransport {
                 // Log the rejection only if this replica belongs to a group. Until it does, rejecting each peer's first
                 // stream is normal.
                 if (membership.isPresent()) {
-                    authenticator.logRejection(
-                            PeerAuthenticator.REMOTE_ADDRESS.get(),
-                            String.valueOf(refusal.get().getDescription()));
+                    String reason = String.valueOf(refusal.get().getDescription());
+                    authenticator.logRejection(PeerAuthenticator.REMOTE_ADDRESS.get(), reason);
                 }
                 end(refusal.get());
                 return;
@@ -797,8 +735,8 @@ public final class GrpcPeerTransport implements PeerTransport {
             } else {
                 // The peer has restarted or is a duplicate process, so ask the process at its address. The check can be
                 // asynchronous, because the sender waits until its stream is accepted.
-                var unused = incarnationAt(sender).whenComplete((there, failure) -> {
-                    if (failure == null && there != 0 && there != incarnation) {
+                var unused = describe(sender).whenComplete((there, failure) -> {
+                    if (failure == null && there.getIncarnation() != 0 && there.getIncarnation() != incarnation) {
                         rejectCopy(sender, open);
                     } else {
                         accept(sender, open);

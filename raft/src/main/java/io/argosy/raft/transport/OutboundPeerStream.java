@@ -21,7 +21,6 @@ import java.net.Socket;
 import java.net.SocketAddress;
 import java.util.ArrayDeque;
 import java.util.Optional;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -83,6 +82,9 @@ final class OutboundPeerStream {
 
     private final ReplicaId peer;
     private final InetSocketAddress address;
+    /** The address as host:port. Its toString() would say "unresolved", because each connection resolves it anew. */
+    private final String where;
+
     private final PeerStreamKind kind;
     private final MethodDescriptor<OutboundRaftFrame, RaftFrame> method;
     private final ConnectionContext dialing;
@@ -108,6 +110,7 @@ final class OutboundPeerStream {
             StreamListener events) {
         this.peer = peer;
         this.address = address;
+        this.where = HostPortFormat.text(address);
         this.kind = kind;
         this.method = kind.method();
         this.dialing = dialing;
@@ -135,11 +138,11 @@ final class OutboundPeerStream {
 
     /** Sends the message, or drops it if the stream is not open. */
     void send(RaftMessage message) {
-        Optional<ConnectionAttempt> attempt;
-        synchronized (this) {
-            attempt = current;
-        }
-        attempt.ifPresent(a -> a.send(message));
+        currentAttempt().ifPresent(a -> a.send(message));
+    }
+
+    private synchronized Optional<ConnectionAttempt> currentAttempt() {
+        return current;
     }
 
     /**
@@ -147,11 +150,7 @@ final class OutboundPeerStream {
      * own messages.
      */
     Optional<ManagedChannel> connection() {
-        Optional<ConnectionAttempt> attempt;
-        synchronized (this) {
-            attempt = current;
-        }
-        return attempt.filter(ConnectionAttempt::isOpen).map(a -> a.channel);
+        return currentAttempt().filter(ConnectionAttempt::isOpen).map(a -> a.channel);
     }
 
     /** Closes the connection after the messages already written have been sent. */
@@ -165,10 +164,7 @@ final class OutboundPeerStream {
     }
 
     void awaitClosed(long timeoutMillis) throws InterruptedException {
-        Optional<ConnectionAttempt> attempt;
-        synchronized (this) {
-            attempt = current;
-        }
+        Optional<ConnectionAttempt> attempt = currentAttempt();
         if (attempt.isPresent()) {
             ManagedChannel channel = attempt.get().channel;
             if (!channel.awaitTermination(timeoutMillis, TimeUnit.MILLISECONDS)) {
@@ -230,29 +226,16 @@ final class OutboundPeerStream {
                 || status.getCode() == Status.Code.UNIMPLEMENTED;
         if (!refused) {
             log.info(
-                    "no stream to peer={} address={} kind={} wasOpen={} reason={}",
-                    peer,
-                    where(),
-                    kind,
-                    wasOpen,
-                    reason);
+                    "no stream to peer={} address={} kind={} wasOpen={} reason={}", peer, where, kind, wasOpen, reason);
         } else {
             events.rejected(reason);
             log.warn(
                     "no stream, this replica or the peer is misconfigured peer={} address={} kind={} reason={}",
                     peer,
-                    where(),
+                    where,
                     kind,
                     reason);
         }
-    }
-
-    /**
-     * Formats the address as host:port. Its toString() would say "unresolved", because each connection resolves it
-     * anew.
-     */
-    private String where() {
-        return HostPortFormat.text(address);
     }
 
     /**
@@ -366,7 +349,7 @@ final class OutboundPeerStream {
             }
             if (!open) {
                 ended(Status.FAILED_PRECONDITION
-                        .withDescription("replica " + frame.getOpen().getFromId() + " responds at " + where()
+                        .withDescription("replica " + frame.getOpen().getFromId() + " responds at " + where
                                 + ", where replica " + peer + " is expected")
                         .asRuntimeException());
                 return;
@@ -375,7 +358,7 @@ final class OutboundPeerStream {
                 backoffMillis = 0;
                 lastReason = "";
             }
-            log.info("stream to peer is open peer={} address={} kind={} session={}", peer, where(), kind, session);
+            log.info("stream to peer is open peer={} address={} kind={} session={}", peer, where, kind, session);
             events.opened(session, frame.getOpen().getIncarnation());
         }
 
@@ -399,16 +382,14 @@ final class OutboundPeerStream {
                 queueBytes = 0;
             }
             channel.shutdownNow();
-            Throwable cause =
-                    failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
-            Status status = Status.fromThrowable(cause);
+            Status status = Status.fromThrowable(failure);
             if (wasOpen) {
                 events.broke();
             }
             if (isRefusal(status.getCause())) {
                 events.refused();
             }
-            Metadata trailers = Status.trailersFromThrowable(cause);
+            Metadata trailers = Status.trailersFromThrowable(failure);
             if (trailers != null && trailers.containsKey(COPY)) {
                 events.rejectedAsCopy(String.valueOf(status.getDescription()));
             }

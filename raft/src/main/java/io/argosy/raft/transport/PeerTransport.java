@@ -77,12 +77,11 @@ public interface PeerTransport extends AutoCloseable {
 
         StoreDescription describeStore();
 
-        /** Joins this store to the group. The future completes once that is durable. */
-        CompletableFuture<Void> adoptGroup(String groupName, Membership membership);
-
-        /** Like {@link #adoptGroup(String, Membership)}, for a group that was forcibly recovered. */
-        default CompletableFuture<Void> adoptGroup(String groupName, Membership membership, long recoveryEpoch) {
-            return adoptGroup(groupName, membership);
-        }
+        /**
+         * Joins this store to the group. The future completes once that is durable.
+         *
+         * @param recoveryEpoch 0 unless the group was forcibly recovered
+         */
+        CompletableFuture<Void> adoptGroup(String groupName, Membership membership, long recoveryEpoch);
     }
 }

@@ -53,13 +53,7 @@ final class RaftFrameCodec {
                     .setPreVote(m.preVote())
                     .setRefusal(encode(m.refusal())));
         } else if (message instanceof RaftMessage.AppendRequest m) {
-            ByteBuffer entries = ByteBuffer.allocate(
-                    m.entries().stream().mapToInt(LogEntry::frameBytes).sum());
-            for (LogEntry entry : m.entries()) {
-                entry.encodeHeader(entries);
-                entries.put(entry.payload());
-            }
-            frame.setAppendRequest(encodeWithoutEntries(m).toBuilder().setEntries(ByteString.copyFrom(entries.flip())));
+            frame.setAppendRequest(encodeWithoutEntries(m).toBuilder().setEntries(encodeEntries(m.entries())));
         } else if (message instanceof RaftMessage.AppendResponse m) {
             frame.setAppendResponse(AppendResponse.newBuilder()
                     .setTerm(m.term())
@@ -100,6 +94,17 @@ final class RaftFrameCodec {
             throw new AssertionError(message);
         }
         return frame.build();
+    }
+
+    /** Copies the frames of the entries into one string of bytes. */
+    static ByteString encodeEntries(List<LogEntry> entries) {
+        ByteBuffer frames = ByteBuffer.allocate(
+                entries.stream().mapToInt(LogEntry::frameBytes).sum());
+        for (LogEntry entry : entries) {
+            entry.encodeHeader(frames);
+            frames.put(entry.payload());
+        }
+        return ByteString.copyFrom(frames.flip());
     }
 
     static AppendRequest encodeWithoutEntries(RaftMessage.AppendRequest m) {

@@ -46,7 +46,7 @@ class LastTurnTest {
                 LocalStore.openStepped(disk, CONFIG.dataFolder(), CONFIG.storage(), UUID::randomUUID),
                 new ListMachine(),
                 new MemoryNetwork().transport(SELF),
-                new RaftEnvironment(
+                TestEnvironments.of(
                         System::nanoTime, new SplittableRandom(1), UUID::randomUUID, Thread::new, (code, cause) -> {}),
                 new ReplicaEventLoop.WorkerSignals(() -> {}, () -> {}, () -> {}, () -> {}, Runnable::run));
         replica.begin();

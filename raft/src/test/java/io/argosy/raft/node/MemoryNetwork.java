@@ -138,7 +138,7 @@ final class MemoryNetwork {
         public CompletableFuture<Void> adoptGroup(ReplicaId peer, String groupName, Membership membership) {
             return reach(peer)
                     .filter(l -> !deafToAdoption.contains(peer))
-                    .map(l -> l.adoptGroup(groupName, membership))
+                    .map(l -> l.adoptGroup(groupName, membership, 0))
                     .orElseGet(() -> CompletableFuture.failedFuture(new IllegalStateException("unreachable")));
         }
 

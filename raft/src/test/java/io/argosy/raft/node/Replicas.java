@@ -173,7 +173,7 @@ final class Replicas implements AutoCloseable {
                         System::nanoTime,
                         new GroupClock(InstantSource.system(), System::nanoTime),
                         new DeferredServiceRegistry()));
-        RaftEnvironment surroundings = new RaftEnvironment(
+        RaftEnvironment surroundings = TestEnvironments.of(
                 this::nanos,
                 new SplittableRandom(number),
                 UUID::randomUUID,

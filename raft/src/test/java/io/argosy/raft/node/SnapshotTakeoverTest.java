@@ -192,7 +192,7 @@ class SnapshotTakeoverTest {
                 store,
                 machine,
                 network.transport(id),
-                new RaftEnvironment(
+                TestEnvironments.of(
                         () -> nowNanos,
                         new SplittableRandom(id.value()),
                         () -> new UUID(1, 1),

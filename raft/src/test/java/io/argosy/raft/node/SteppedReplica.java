@@ -120,7 +120,7 @@ public final class SteppedReplica {
     }
 
     public ScrubStatus scrubbed() {
-        return replica.scrubStatus();
+        return replica.bulk().scrubStatus();
     }
 
     public CompletableFuture<UUID> bootstrap() {

@@ -81,7 +81,7 @@ class UnfitLeaderTest {
                 store,
                 new ListMachine(),
                 network.transport(config.self()),
-                new RaftEnvironment(
+                TestEnvironments.of(
                         () -> nowNanos,
                         random,
                         UUID::randomUUID,

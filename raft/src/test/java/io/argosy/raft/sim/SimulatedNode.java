@@ -13,9 +13,9 @@ import io.argosy.raft.StateMachine;
 import io.argosy.raft.core.RaftCore;
 import io.argosy.raft.core.RestoredRaftState.IndexedMembership;
 import io.argosy.raft.node.FatalErrorHandler;
-import io.argosy.raft.node.RaftEnvironment;
 import io.argosy.raft.node.SteppedReplica;
 import io.argosy.raft.node.SteppedReplica.Wakes;
+import io.argosy.raft.node.TestEnvironments;
 import io.argosy.raft.storage.CorruptStoreException;
 import io.argosy.raft.storage.FaultyDisk;
 import io.argosy.raft.storage.LocalStore;
@@ -258,7 +258,7 @@ public final class SimulatedNode {
                     watched,
                     begun,
                     world.wires().transport(this),
-                    new RaftEnvironment(begun, random.split(), this::uuid, Thread::new, begun),
+                    TestEnvironments.of(begun, random.split(), this::uuid, Thread::new, begun),
                     begun.wakes());
         } catch (CorruptStoreException e) {
             if (!damageable) {

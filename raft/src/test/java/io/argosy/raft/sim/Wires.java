@@ -312,7 +312,7 @@ final class Wires {
 
         @Override
         public CompletableFuture<Void> adoptGroup(ReplicaId peer, String groupName, Membership membership) {
-            return ask(peer, l -> l.adoptGroup(groupName, membership));
+            return ask(peer, l -> l.adoptGroup(groupName, membership, 0));
         }
 
         @Override

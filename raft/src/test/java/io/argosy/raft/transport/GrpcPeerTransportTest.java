@@ -19,7 +19,9 @@ import io.argosy.raft.ReplicaId;
 import io.argosy.raft.core.RaftMessage;
 import io.argosy.raft.transport.PeerTransport.StoreDescription;
 import io.argosy.wire.auth.ClusterSecret;
+import io.argosy.wire.auth.PeerCredentials;
 import io.argosy.wire.auth.PeerProver;
+import io.argosy.wire.grpc.DeferredServiceRegistry;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
@@ -93,10 +95,12 @@ class GrpcPeerTransportTest {
         GrpcPeerTransport transport = new GrpcPeerTransport(
                 config,
                 self.storeUuid(),
-                secret,
+                () -> 0,
+                PeerCredentials.of(secret, new SecureRandom()),
                 new SecureRandom(),
                 System::nanoTime,
-                new GroupClock(() -> Instant.now().plus(ahead), System::nanoTime));
+                new GroupClock(() -> Instant.now().plus(ahead), System::nanoTime),
+                new DeferredServiceRegistry());
         transport.start(listener);
         started.add(transport);
         return transport;

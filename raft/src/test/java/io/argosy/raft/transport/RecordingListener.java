@@ -58,7 +58,7 @@ final class RecordingListener implements PeerListener {
     }
 
     @Override
-    public CompletableFuture<Void> adoptGroup(String groupName, Membership membership) {
+    public CompletableFuture<Void> adoptGroup(String groupName, Membership membership, long recoveryEpoch) {
         if (!groupName.equals("g1")) {
             return CompletableFuture.failedFuture(new IllegalStateException("not " + groupName));
         }
