@@ -195,7 +195,8 @@ public final class UserCommand extends ParentCommand {
                 "Lists the users. For each user, shows from how many IP addresses its clients are connected.",
                 "If a user has two secrets during a rotation, the list also shows when the old secret was"
                         + " last used.",
-                "Exits with code 5 if the command could not get the connected clients from a broker group."
+                "If the command cannot get the connected clients from a broker group, it prints a warning"
+                        + " and omits those clients from the address counts. The exit code is still 0."
             },
             footer = "argosy user list")
     static final class ListAll extends ClusterClientCommand implements Runnable {
