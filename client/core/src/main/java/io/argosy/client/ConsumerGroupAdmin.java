@@ -156,16 +156,11 @@ record ConsumerGroupAdmin(AdminScope scope) {
                 withTopic.stream().filter(where -> !knowing.containsKey(where)).toList(),
                 knowing,
                 ConfigureGroupRequest.newBuilder().setName(request.getGroup()).build());
-        List<SoughtQueue> queues = scope
-                .askEach(
-                        withTopic,
-                        AdminGrpc.getSeekGroupMethod(),
-                        any -> request,
-                        "resetting the offsets of consumer group " + request.getGroup())
-                .values()
-                .stream()
-                .flatMap(answer -> answer.getQueuesList().stream())
-                .toList();
+        String what = "resetting the offsets of consumer group " + request.getGroup();
+        List<SoughtQueue> queues =
+                scope.askEach(withTopic, AdminGrpc.getSeekGroupMethod(), any -> request, what).values().stream()
+                        .flatMap(answer -> answer.getQueuesList().stream())
+                        .toList();
         return new ArgosyAdmin.Sought(
                 queues.stream().mapToLong(SoughtQueue::getAgain).sum(),
                 queues.stream().mapToLong(SoughtQueue::getSkipped).sum());

@@ -65,13 +65,11 @@ record DeadLetterAdmin(AdminScope scope, String group, Filter filter) {
                 .setTags(expression(FilterType.TAG))
                 .setSql(expression(FilterType.SQL));
         List<ReceivedMessage> letters = new ArrayList<>();
+        String what = "reading dead letters of " + group;
         int enough = Math.min(max, wanted.size());
         while (letters.size() < enough) {
-            FindMessagesResponse page = scope.ask(
-                    brokerGroup,
-                    AdminGrpc.getFindMessagesMethod(),
-                    request.build(),
-                    "reading dead letters of " + group);
+            FindMessagesResponse page =
+                    scope.ask(brokerGroup, AdminGrpc.getFindMessagesMethod(), request.build(), what);
             page.getMessagesList().stream()
                     .filter(found -> wanted.contains(new Place(found.getQueueId(), found.getOffset())))
                     .limit(enough - letters.size())

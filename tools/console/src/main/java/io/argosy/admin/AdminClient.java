@@ -1,7 +1,8 @@
 package io.argosy.admin;
 
+import static io.grpc.stub.ClientCalls.blockingUnaryCall;
+
 import com.google.protobuf.Message;
-import io.argosy.client.ClusterDescription;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.ClusterDescription.Replica;
 import io.argosy.client.internal.AdminCalls;
@@ -18,7 +19,6 @@ import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.grpc.stub.ClientCalls;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -52,14 +52,6 @@ public final class AdminClient implements AutoCloseable {
     private final Optional<ClusterSecret> secret;
     private final Map<String, ManagedChannel> channels = new ConcurrentHashMap<>();
 
-    private AdminClient(
-            ClusterConnectionConfig access,
-            Duration timeout,
-            AdminTransport transport,
-            Optional<ClusterSecret> secret) {
-        this(access, timeout, transport, secret, System::nanoTime);
-    }
-
     AdminClient(
             ClusterConnectionConfig access,
             Duration timeout,
@@ -82,16 +74,14 @@ public final class AdminClient implements AutoCloseable {
     public static AdminClient open(ClusterConnectionConfig access, Duration timeout) {
         Optional<Path> file = access.secretFile();
         if (file.isEmpty()) {
+            var transport = new UserAuthTransport(access.clientSettings());
 
-            return new AdminClient(access, timeout, new UserAuthTransport(access.clientSettings()), Optional.empty());
+            return new AdminClient(access, timeout, transport, Optional.empty(), System::nanoTime);
         }
         try {
             ClusterSecret secret = ClusterSecret.load(file.get());
-            return new AdminClient(
-                    access,
-                    timeout,
-                    new ClusterSecretTransport(secret, access.peerFiles(), timeout),
-                    Optional.of(secret));
+            var transport = new ClusterSecretTransport(secret, access.peerFiles(), timeout);
+            return new AdminClient(access, timeout, transport, Optional.of(secret), System::nanoTime);
         } catch (IOException e) {
             throw CommandFailure.usage("cannot read the cluster secret in " + file.get() + ": " + FileErrorText.of(e));
         } catch (IllegalArgumentException e) {
@@ -126,13 +116,6 @@ public final class AdminClient implements AutoCloseable {
         return access;
     }
 
-    /** Fetches the cluster's broker groups from the configured endpoints. */
-    private ClusterDescription cluster() {
-        try (RetryingClusterClient client = access.client()) {
-            return client.describe(timeout);
-        }
-    }
-
     /** Returns the named broker group, or fails if it does not exist. */
     public Group group(String name) {
         return named(groups(), name);
@@ -155,11 +138,13 @@ public final class AdminClient implements AutoCloseable {
 
     /** Returns all broker groups. Fails if there are none, so that an outage does not look like an empty cluster. */
     public List<Group> groups() {
-        List<Group> groups = cluster().groups();
-        if (groups.isEmpty()) {
-            throw CommandFailure.unreachable(noGroup());
+        try (RetryingClusterClient client = access.client()) {
+            List<Group> groups = client.describe(timeout).groups();
+            if (groups.isEmpty()) {
+                throw CommandFailure.unreachable(MissingTopicErrors.noGroup(access.endpoints()));
+            }
+            return groups;
         }
-        return groups;
     }
 
     /** Returns the named broker groups, or all broker groups if no names are given. */
@@ -181,10 +166,6 @@ public final class AdminClient implements AutoCloseable {
         return ParallelRequests.ask(
                 groups,
                 group -> up.contains(group) ? question.apply(group) : time.briefly(() -> question.apply(group)));
-    }
-
-    private String noGroup() {
-        return MissingTopicErrors.noGroup(access.endpoints());
     }
 
     private static String names(List<Group> groups) {
@@ -338,15 +319,12 @@ public final class AdminClient implements AutoCloseable {
     }
 
     private <T extends Message> ReplicaResult<T> askOne(Replica replica, Function<AdminBlockingStub, T> call) {
-        if (transport.address(replica).isEmpty()) {
-            return new ReplicaResult<>(
-                    replica,
-                    Optional.empty(),
-                    Optional.of(CommandFailure.unreachable(
-                            "the replica advertises no admin address; check its 'admin' address under 'replicas' in"
-                                    + " the broker configuration")));
-        }
         try {
+            if (transport.address(replica).isEmpty()) {
+                throw CommandFailure.unreachable(
+                        "the replica advertises no admin address; check its 'admin' address under 'replicas' in"
+                                + " the broker configuration");
+            }
             return new ReplicaResult<>(replica, Optional.of(askAt(transport.address(replica), call)), Optional.empty());
         } catch (CommandFailure e) {
             return new ReplicaResult<>(replica, Optional.empty(), Optional.of(e));
@@ -358,10 +336,7 @@ public final class AdminClient implements AutoCloseable {
         return new BrokerGroupAdmin() {
             @Override
             public <Q, R extends Message> R call(MethodDescriptor<Q, R> method, Q request) {
-                return ask(
-                        group,
-                        stub -> ClientCalls.blockingUnaryCall(
-                                stub.getChannel(), method, stub.getCallOptions(), request));
+                return ask(group, stub -> blockingUnaryCall(stub.getChannel(), method, stub.getCallOptions(), request));
             }
         };
     }

@@ -242,11 +242,9 @@ public final class BrokerGroupFanOut {
     }
 
     private static boolean isLeaderless(AdminClient admin, Group group) {
-        try {
-            return admin.describe(group).getLeaderId() == 0;
-        } catch (CommandFailure e) {
-            return false; // The broker group has just served the actual request, so ignore this failure.
-        }
+        // The broker group has just served the actual request, so a failure here is ignored.
+        return CommandFailure.unless(any -> true, () -> admin.describe(group).getLeaderId() == 0)
+                .orElse(false);
     }
 
     /** Returns the command's exit code: 5 if the result is partial, and otherwise 0. */

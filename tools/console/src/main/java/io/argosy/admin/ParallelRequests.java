@@ -1,5 +1,6 @@
 package io.argosy.admin;
 
+import io.argosy.wire.grpc.DaemonThreads;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -21,11 +22,8 @@ public final class ParallelRequests {
      * @return a supplier for each target, in order, that waits for the response or throws the request's exception
      */
     public static <A, B> List<Supplier<B>> ask(List<A> asked, Function<A, B> question) {
-        Executor oneThreadEach = task -> {
-            Thread thread = new Thread(task, "asks a server");
-            thread.setDaemon(true);
-            thread.start();
-        };
+        Executor oneThreadEach =
+                task -> DaemonThreads.named("asks a server").newThread(task).start();
         return asked.stream()
                 .map(each -> CompletableFuture.supplyAsync(() -> question.apply(each), oneThreadEach))
                 .toList()

@@ -6,6 +6,7 @@ import io.argosy.client.ArgosyException;
 import io.argosy.client.ClusterDescription;
 import io.argosy.client.Producer;
 import io.argosy.client.SimpleConsumer;
+import io.argosy.wire.grpc.DaemonThreads;
 import java.time.Duration;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
@@ -61,9 +62,7 @@ public final class RetryingClusterClient implements AutoCloseable {
     public <T> T ask(Duration time, Function<ArgosyClient, T> question) {
         AtomicReference<@Nullable ArgosyException> last = new AtomicReference<>();
         FutureTask<T> answer = new FutureTask<>(() -> retry(question, last));
-        Thread thread = new Thread(answer, "asks the cluster");
-        thread.setDaemon(true);
-        thread.start();
+        DaemonThreads.named("asks the cluster").newThread(answer).start();
         try {
             try {
                 return answer.get(time.toNanos(), TimeUnit.NANOSECONDS);

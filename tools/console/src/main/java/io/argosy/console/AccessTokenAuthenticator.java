@@ -1,7 +1,6 @@
 package io.argosy.console;
 
 import com.sun.net.httpserver.HttpExchange;
-import java.util.HexFormat;
 import java.util.Optional;
 import java.util.random.RandomGenerator;
 
@@ -20,9 +19,7 @@ final class AccessTokenAuthenticator {
     private final String token;
 
     AccessTokenAuthenticator(RandomGenerator random) {
-        byte[] bytes = new byte[TOKEN_BYTES];
-        random.nextBytes(bytes);
-        this.token = HexFormat.of().formatHex(bytes);
+        this.token = LoginSessionStore.randomHex(random, TOKEN_BYTES);
     }
 
     String token() {

@@ -1,5 +1,7 @@
 package io.argosy.console;
 
+import io.argosy.console.ChangeRunner.ChangeOutput;
+import io.argosy.wire.grpc.DaemonThreads;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -29,12 +31,13 @@ final class BackgroundChangeRunner implements AutoCloseable {
     /** The user of each running command. The list's size bounds the number of threads. Guarded by itself. */
     private final List<String> running = new ArrayList<>();
 
-    private final ThreadPoolExecutor threads =
-            new ThreadPoolExecutor(0, Integer.MAX_VALUE, 10, TimeUnit.SECONDS, new SynchronousQueue<>(), task -> {
-                Thread thread = new Thread(task, "console-change");
-                thread.setDaemon(true);
-                return thread;
-            });
+    private final ThreadPoolExecutor threads = new ThreadPoolExecutor(
+            0,
+            Integer.MAX_VALUE,
+            10,
+            TimeUnit.SECONDS,
+            new SynchronousQueue<>(),
+            DaemonThreads.named("console-change"));
 
     /**
      * Creates a runner.
@@ -50,14 +53,14 @@ final class BackgroundChangeRunner implements AutoCloseable {
      *
      * @param user the user's name; empty if the console has no logins, in which case all slots may be used
      */
-    Optional<ChangeRunner.ChangeOutput> run(String user, Supplier<ChangeRunner.ChangeOutput> change) {
+    Optional<ChangeOutput> run(String user, Supplier<ChangeOutput> change) {
         synchronized (running) {
             int own = Collections.frequency(running, user);
             int free = MAX - running.size();
             if (free == 0 || (!user.isEmpty() && own >= free)) {
                 String count = free == 0 ? Integer.toString(MAX) : own + " of your";
-                return Optional.of(new ChangeRunner.ChangeOutput(
-                        1, "", count + " commands are still running; retry when one has finished"));
+                return Optional.of(
+                        new ChangeOutput(1, "", count + " commands are still running; retry when one has finished"));
             }
             running.add(user);
         }
@@ -67,8 +70,7 @@ final class BackgroundChangeRunner implements AutoCloseable {
         } catch (TimeoutException e) {
             return Optional.empty();
         } catch (RejectedExecutionException e) {
-            return Optional.of(
-                    new ChangeRunner.ChangeOutput(1, "", "the console is stopping; the command was not run"));
+            return Optional.of(new ChangeOutput(1, "", "the console is stopping; the command was not run"));
         } catch (ExecutionException e) {
             throw new CompletionException(e.getCause());
         } catch (InterruptedException e) {
@@ -77,7 +79,7 @@ final class BackgroundChangeRunner implements AutoCloseable {
         }
     }
 
-    private ChangeRunner.ChangeOutput runInSlot(String user, Supplier<ChangeRunner.ChangeOutput> change) {
+    private ChangeOutput runInSlot(String user, Supplier<ChangeOutput> change) {
         try {
             return change.get();
         } finally {

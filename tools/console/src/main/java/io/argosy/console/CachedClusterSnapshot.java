@@ -119,13 +119,9 @@ record CachedClusterSnapshot(
      * incomplete.
      */
     <T> OptionalDouble sum(List<T> all, Function<T, OptionalDouble> rate) {
-        return isWhole()
-                ? SlidingRateMeter.sum(
-                        all.stream()
-                                .filter(each -> rate.apply(each).isPresent())
-                                .toList(),
-                        rate)
-                : OptionalDouble.empty();
+        List<OptionalDouble> measured =
+                all.stream().map(rate).filter(OptionalDouble::isPresent).toList();
+        return isWhole() ? SlidingRateMeter.sum(measured, each -> each) : OptionalDouble.empty();
     }
 
     /** Returns the total number of dead-letter messages not yet redriven, or empty if it is unknown. */

@@ -136,16 +136,15 @@ final class ChangeRequestDecoder {
     }
 
     private ClusterChange pause() {
-        return new ConfigureGroup(ConfigureGroup.pause(duration("--for"), text("--reason"))
-                .setName(name())
-                .build());
+        return configure(ConfigureGroup.pause(duration("--for"), text("--reason")));
     }
 
     private ClusterChange resume() {
-        return new ConfigureGroup(ConfigureGroupRequest.newBuilder()
-                .setName(name())
-                .setPauseMillis(0)
-                .build());
+        return configure(ConfigureGroupRequest.newBuilder().setPauseMillis(0));
+    }
+
+    private ClusterChange configure(ConfigureGroupRequest.Builder settings) {
+        return new ConfigureGroup(settings.setName(name()).build());
     }
 
     private ClusterChange reset() {

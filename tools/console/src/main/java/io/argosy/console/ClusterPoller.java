@@ -20,6 +20,7 @@ import io.argosy.console.CachedClusterSnapshot.TopicSummary;
 import io.argosy.proto.v1.AccessMode;
 import io.argosy.proto.v1.GroupFigures;
 import io.argosy.proto.v1.TopicFigures;
+import io.argosy.wire.grpc.DaemonThreads;
 import io.argosy.wire.name.ResourceNames;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -87,11 +88,7 @@ final class ClusterPoller implements AutoCloseable {
         this.reader = reader;
         this.clock = clock;
         this.pause = pause;
-        this.thread = Executors.newSingleThreadScheduledExecutor(task -> {
-            Thread looks = new Thread(task, "console-watcher");
-            looks.setDaemon(true);
-            return looks;
-        });
+        this.thread = Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("console-watcher"));
     }
 
     void start() {
@@ -243,13 +240,10 @@ final class ClusterPoller implements AutoCloseable {
         Map<String, OptionalLong> waiting = new HashMap<>();
         letters.forEach(each -> waiting.put(each.group(), each.waiting()));
         List<GroupSummary> groups = new ArrayList<>();
-        AggregatedGroupStats.consuming(items)
-                .forEach((name, rows) -> groups.add(group(
-                        name,
-                        rows,
-                        whole ? waiting.getOrDefault(name, OptionalLong.of(0)) : OptionalLong.empty(),
-                        nowMillis,
-                        whole)));
+        AggregatedGroupStats.consuming(items).forEach((name, rows) -> {
+            OptionalLong pending = whole ? waiting.getOrDefault(name, OptionalLong.of(0)) : OptionalLong.empty();
+            groups.add(group(name, rows, pending, nowMillis, whole));
+        });
         return groups;
     }
 

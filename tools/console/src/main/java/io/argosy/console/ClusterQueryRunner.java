@@ -7,8 +7,7 @@ import io.argosy.admin.ClusterConnectionConfig;
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.query.ClusterQuery;
 import io.argosy.admin.query.QueryResult;
-import java.util.ArrayList;
-import java.util.List;
+import java.util.StringJoiner;
 
 /** Runs queries of the admin library on the console's cluster. Thread-safe. */
 public interface ClusterQueryRunner {
@@ -41,12 +40,11 @@ public interface ClusterQueryRunner {
         return new ClusterQueryRunner() {
             @Override
             public <R extends QueryResult> Response<R> read(ClusterQuery<R> query) {
-                List<String> warnings = new ArrayList<>();
+                StringJoiner warnings = new StringJoiner(System.lineSeparator());
                 BrokerGroupFanOut each = new BrokerGroupFanOut(warnings::add);
                 try {
                     R report = query.run(cluster, each);
-                    return new Response<>(
-                            report, each.exitCode() == CliExitCodes.OK, String.join(System.lineSeparator(), warnings));
+                    return new Response<>(report, each.exitCode() == CliExitCodes.OK, warnings.toString());
                 } catch (RuntimeException e) {
                     throw CommandFailure.from(e, cluster);
                 }

@@ -31,6 +31,7 @@ import io.argosy.client.ArgosyException;
 import io.argosy.client.ClusterDescription;
 import io.argosy.console.CachedClusterSnapshot.GroupSummary;
 import io.argosy.console.CachedClusterSnapshot.TopicSummary;
+import io.argosy.console.ChangeRunner.ChangeOutput;
 import io.argosy.proto.v1.FindMessagesRequest;
 import io.argosy.wire.name.ResourceNames;
 import java.time.Duration;
@@ -65,7 +66,12 @@ final class ConsoleApiHandler {
     private static final Set<String> UNCACHED = Set.of("messages", "timers", "transactions", "clients");
 
     /** An HTTP status and JSON body. */
-    record JsonResponse(int status, JsonNode body) {}
+    record JsonResponse(int status, ObjectNode body) {
+
+        static JsonResponse error(int status, String text) {
+            return new JsonResponse(status, JsonDocuments.object().put("error", text));
+        }
+    }
 
     private final ClusterPoller watcher;
     private final ClusterQueryRunner reader;
@@ -91,20 +97,16 @@ final class ConsoleApiHandler {
             String user,
             BackgroundChangeRunner jobs,
             InstantSource clock) {
-        ClusterQueryRunner reader = backend.reader();
+
         this.jobs = jobs;
         this.watcher = watcher;
         this.sight = sight;
         this.user = user;
-        this.reader = reader;
+        this.reader = backend.reader();
         this.messages = new MessagePageHandler(reader);
         this.changes = backend.changes();
         this.clients = new CachedQuery<>(reader, new ListClients(""), System::nanoTime);
         this.clock = clock;
-    }
-
-    static ObjectNode error(String text) {
-        return JsonDocuments.object().put("error", text);
     }
 
     /**
@@ -160,13 +162,9 @@ final class ConsoleApiHandler {
                 }
                 case "groups" -> {
                     if (thing.isEmpty()) {
+                        var order = PagedListJson.groupOrder(query);
                         PagedListJson.list(
-                                answer,
-                                known.groups(),
-                                query,
-                                GroupSummary::name,
-                                PagedListJson.groupOrder(query),
-                                PagedListJson::json);
+                                answer, known.groups(), query, GroupSummary::name, order, PagedListJson::json);
                         PagedListJson.putStates(answer, known.groups());
                     } else {
                         group(answer, known, thing, query);
@@ -175,17 +173,13 @@ final class ConsoleApiHandler {
                 case "dead" -> {
                     if (thing.isEmpty()) {
                         PagedListJson.put(answer, "letters", known.waitingLetters());
-                        PagedListJson.list(
-                                answer,
-                                known.letters().stream()
-                                        .filter(letters -> letters.waiting().orElse(letters.all()) > 0)
-                                        .toList(),
-                                query,
-                                DeadLetterTotals::group,
-                                Comparator.comparingLong(DeadLetterTotals::known)
-                                        .reversed()
-                                        .thenComparing(DeadLetterTotals::group),
-                                PagedListJson::json);
+                        var pending = known.letters().stream()
+                                .filter(letters -> letters.waiting().orElse(letters.all()) > 0)
+                                .toList();
+                        var order = Comparator.comparingLong(DeadLetterTotals::known)
+                                .reversed()
+                                .thenComparing(DeadLetterTotals::group);
+                        PagedListJson.list(answer, pending, query, DeadLetterTotals::group, order, PagedListJson::json);
                     } else {
                         letters(answer, known, thing, query);
                     }
@@ -219,7 +213,7 @@ final class ConsoleApiHandler {
                 }
                 case "clients" -> clients(answer, query);
                 default -> {
-                    return new JsonResponse(404, error("unknown API path"));
+                    return JsonResponse.error(404, "unknown API path");
                 }
             }
         } catch (CommandFailure e) {
@@ -252,23 +246,23 @@ final class ConsoleApiHandler {
         List<String> words = new ArrayList<>();
         request.path("words").forEach(word -> words.add(word.asText()));
         if (!path.equals("run") || words.isEmpty()) {
-            return new JsonResponse(404, error("unknown API path"));
+            return JsonResponse.error(404, "unknown API path");
         }
         if (watcher.snapshot().cluster().isEmpty()) {
             // Until the access control mode is known, the request may need a login.
-            return new JsonResponse(503, error("the console has not connected to the cluster yet; retry in a moment"));
+            return JsonResponse.error(503, "the console has not connected to the cluster yet; retry in a moment");
         }
         ChangeRequestDecoder decoded;
         try {
             decoded = new ChangeRequestDecoder(words);
         } catch (CommandFailure e) {
-            return new JsonResponse(403, error(e.getMessage()));
+            return JsonResponse.error(403, e.getMessage());
         }
-        Optional<ChangeRunner.ChangeOutput> ended = jobs.run(user, () -> apply(decoded));
+        Optional<ChangeOutput> ended = jobs.run(user, () -> apply(decoded));
         if (ended.isEmpty()) {
             return new JsonResponse(202, JsonDocuments.object().put("running", true));
         }
-        ChangeRunner.ChangeOutput answer = ended.get();
+        ChangeOutput answer = ended.get();
         return new JsonResponse(
                 200,
                 JsonDocuments.object()
@@ -305,12 +299,10 @@ final class ConsoleApiHandler {
     private void overview(ObjectNode answer, CachedClusterSnapshot known, List<HealthIssue> all) {
         ArrayNode troubles = answer.putArray("troubles");
         HealthIssue.shown(all).forEach(trouble -> troubles.add(trouble.json()));
-        answer.put("more", all.size() - troubles.size())
-                .put(
-                        "needed",
-                        all.stream()
-                                .filter(trouble -> trouble.kind().level().needsAttention())
-                                .count());
+        long needed = all.stream()
+                .filter(trouble -> trouble.kind().level().needsAttention())
+                .count();
+        answer.put("more", all.size() - troubles.size()).put("needed", needed);
         PagedListJson.putStates(answer, known.groups());
         ObjectNode figures = answer.putObject("figures");
         PagedListJson.put(figures, "in", known.sum(known.topics(), TopicSummary::rate));
@@ -369,8 +361,8 @@ final class ConsoleApiHandler {
     private void letters(ObjectNode answer, CachedClusterSnapshot known, String group, Map<String, String> query) {
         Optional<DeadLetterTotals> sum = known.lettersOf(group);
         sum.ifPresent(letters -> answer.set("figures", PagedListJson.json(letters)));
-        String counted = String.join(
-                " ", user, group, String.valueOf(sum.map(DeadLetterTotals::all).orElse(0L)));
+        String counted =
+                user + " " + group + " " + sum.map(DeadLetterTotals::all).orElse(0L);
         answer.put("counted", counted);
         if (counted.equals(query.get("counted"))) {
             return;
@@ -378,15 +370,10 @@ final class ConsoleApiHandler {
         var reasons = reader.report(new CountFailureReasons(group, CountFailureReasons.COUNT_DEFAULT));
         answer.set("letters", reasons.document());
         if (reasons.stored() > 0) {
-            var newest = FindMessagesRequest.newBuilder().setNewestFirst(true);
-            answer.set(
-                    "newest",
-                    reader.json(new FindMessages(
-                            newest.setTopic(ResourceNames.DEAD_LETTER_PREFIX + group)
-                                    .build(),
-                            "",
-                            "",
-                            LETTERS_SHOWN)));
+            var newest = FindMessagesRequest.newBuilder()
+                    .setNewestFirst(true)
+                    .setTopic(ResourceNames.DEAD_LETTER_PREFIX + group);
+            answer.set("newest", reader.json(new FindMessages(newest.build(), "", "", LETTERS_SHOWN)));
         }
     }
 
@@ -450,35 +437,28 @@ final class ConsoleApiHandler {
                 .map(row -> row.client().getClientId())
                 .collect(Collectors.toSet());
         answer.put("connected", connected.size());
-        Comparator<ListClients.Row> order = Comparator.comparing(row -> !row.isConnected());
-        PagedListJson.list(
-                answer,
-                found,
-                query,
-                ConsoleApiHandler::nameAndGroup,
-                order.thenComparing(ConsoleApiHandler::nameAndGroup),
-                all::json);
+        var order = Comparator.comparing((ListClients.Row row) -> !row.isConnected())
+                .thenComparing(ConsoleApiHandler::nameAndGroup);
+        PagedListJson.list(answer, found, query, ConsoleApiHandler::nameAndGroup, order, all::json);
     }
 
     private static String nameAndGroup(ListClients.Row row) {
         return row.client().getClientId() + " " + row.client().getGroup();
     }
 
-    private ChangeRunner.ChangeOutput apply(ChangeRequestDecoder request) {
+    private ChangeOutput apply(ChangeRequestDecoder request) {
         try {
             ClusterChange change = request.change();
-            ChangeRunner.ChangeOutput answer = changes.run(change, request.brokerGroups());
+            ChangeOutput answer = changes.run(change, request.brokerGroups());
             if (change instanceof ResetGroupOffsets seek && !seek.request().getDryRun()) {
                 watcher.onOffsetReset(seek.request().getGroup());
             }
             return answer;
         } catch (CommandFailure e) {
-            return new ChangeRunner.ChangeOutput(e.exitCode(), "", e.getMessage());
+            return new ChangeOutput(e.exitCode(), "", e.getMessage());
         } catch (RuntimeException e) {
-            return new ChangeRunner.ChangeOutput(
-                    e instanceof ArgosyException.Refused ? CliExitCodes.REFUSED : CliExitCodes.FAILED,
-                    "",
-                    String.valueOf(e.getMessage()));
+            int exitCode = e instanceof ArgosyException.Refused ? CliExitCodes.REFUSED : CliExitCodes.FAILED;
+            return new ChangeOutput(exitCode, "", String.valueOf(e.getMessage()));
         } finally {
             watcher.pollSoon();
         }

@@ -1,11 +1,11 @@
 package io.argosy.console;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.sun.net.httpserver.HttpExchange;
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.format.JsonDocuments;
 import io.argosy.admin.query.DescribeCaller;
+import io.argosy.console.ConsoleApiHandler.JsonResponse;
 import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
@@ -54,17 +54,18 @@ final class ConsoleAuthenticator {
     }
 
     /** Returns the 401 response, which says whether a login or the token is required. */
-    ConsoleApiHandler.JsonResponse unauthorized() {
+    JsonResponse unauthorized() {
         boolean user = wantsUsers.getAsBoolean();
-        ObjectNode body = ConsoleApiHandler.error(
-                user
-                        ? "login required: access control is enabled"
-                        : "the access token is missing or invalid; open the URL that the console printed at startup");
-        return new ConsoleApiHandler.JsonResponse(401, body.put("wants", user ? "user" : "token"));
+        String problem = user
+                ? "login required: access control is enabled"
+                : "the access token is missing or invalid; open the URL that the console printed at startup";
+        JsonResponse response = JsonResponse.error(401, problem);
+        response.body().put("wants", user ? "user" : "token");
+        return response;
     }
 
     /** Logs in the user whose name and secret the request contains. The response contains the session key. */
-    ConsoleApiHandler.JsonResponse logIn(HttpExchange exchange, JsonNode request) {
+    JsonResponse logIn(HttpExchange exchange, JsonNode request) {
         // Prevent login CSRF: a form on another site cannot send this header.
         if (!wantsUsers.getAsBoolean()
                 || AccessTokenAuthenticator.header(exchange).isEmpty()) {
@@ -73,8 +74,7 @@ final class ConsoleAuthenticator {
         String user = request.path("user").asText();
         String secret = request.path("secret").asText();
         if (user.isEmpty() || secret.isEmpty()) {
-            return new ConsoleApiHandler.JsonResponse(
-                    400, ConsoleApiHandler.error("a user name and a secret are required"));
+            return JsonResponse.error(400, "a user name and a secret are required");
         }
         ConsoleBackend backend = users.as(user, secret);
         try {
@@ -82,18 +82,17 @@ final class ConsoleAuthenticator {
             if (!caller.getUser().equals(user)) {
                 // Reject the login, because the cluster identified another user. If the entered name cannot be used in
                 // a request signature, the cluster may authenticate the console's own TLS certificate instead.
-                return new ConsoleApiHandler.JsonResponse(403, ConsoleApiHandler.error("there is no such user"));
+                return JsonResponse.error(403, "there is no such user");
             }
         } catch (CommandFailure e) {
-            return new ConsoleApiHandler.JsonResponse(
-                    e.isPermanent() ? 403 : 503, ConsoleApiHandler.error(e.getMessage()));
+            return JsonResponse.error(e.isPermanent() ? 403 : 503, e.getMessage());
         }
         LoginSessionStore.Session session = sessions.begin(exchange, forUser.apply(user, backend));
-        return new ConsoleApiHandler.JsonResponse(200, JsonDocuments.object().put("key", session.key()));
+        return new JsonResponse(200, JsonDocuments.object().put("key", session.key()));
     }
 
-    ConsoleApiHandler.JsonResponse logOut(HttpExchange exchange) {
+    JsonResponse logOut(HttpExchange exchange) {
         sessions.of(exchange).ifPresent(session -> sessions.end(exchange, session));
-        return new ConsoleApiHandler.JsonResponse(200, JsonDocuments.object());
+        return new JsonResponse(200, JsonDocuments.object());
     }
 }

@@ -61,7 +61,7 @@ final class LoginSessionStore {
     Session begin(HttpExchange exchange, ConsoleApiHandler api) {
         long nowMillis = clock.millis();
         all.values().removeIf(seen -> seen.isExpired(nowMillis));
-        Session session = new Session(secret(), secret(), api, nowMillis);
+        Session session = new Session(randomHex(random, SECRET_BYTES), randomHex(random, SECRET_BYTES), api, nowMillis);
         all.put(session.id, new SessionEntry(session, nowMillis));
         setCookie(exchange, session.id, LONGEST.toSeconds());
         return session;
@@ -111,8 +111,9 @@ final class LoginSessionStore {
                 .map(pair -> pair.substring(cookie.length() + 1));
     }
 
-    private String secret() {
-        byte[] bytes = new byte[SECRET_BYTES];
+    /** Returns {@code length} random bytes in hexadecimal. */
+    static String randomHex(RandomGenerator random, int length) {
+        byte[] bytes = new byte[length];
         synchronized (random) {
             random.nextBytes(bytes);
         }

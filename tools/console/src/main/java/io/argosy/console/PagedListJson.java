@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.OptionalDouble;
 import java.util.OptionalLong;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /**
  * Filters, sorts and paginates lists of topics and consumer groups, and converts them to JSON for the console's pages.
@@ -56,8 +57,7 @@ final class PagedListJson {
         return switch (query.getOrDefault("sort", "")) {
             case "name" -> byName;
             case "stored" ->
-                Comparator.comparingLong(
-                                (TopicSummary topic) -> topic.messages().orElse(0))
+                Comparator.<TopicSummary>comparingLong(topic -> topic.messages().orElse(0))
                         .reversed()
                         .thenComparing(byName);
             default ->
@@ -109,16 +109,13 @@ final class PagedListJson {
                 .put("name", group.name())
                 .put("state", group.state().name());
         if (known) {
+            var seen = facts.seen();
             node.put("lag", facts.lag())
-                    .put("lagSeconds", facts.seen().unread().seconds())
+                    .put("lagSeconds", seen.unread().seconds())
                     // Show 0 messages in flight if no consumer is connected, because those messages are only waiting
                     // for redelivery.
-                    .put(
-                            "inFlight",
-                            facts.seen().clients() == 0
-                                    ? 0
-                                    : facts.seen().unread().inFlight())
-                    .put("clients", facts.seen().clients());
+                    .put("inFlight", seen.clients() == 0 ? 0 : seen.unread().inFlight())
+                    .put("clients", seen.clients());
         } else {
             List.of("lag", "lagSeconds", "inFlight", "clients").forEach(node::putNull);
         }
@@ -149,36 +146,22 @@ final class PagedListJson {
      * groups.
      */
     static void putStates(ObjectNode node, List<GroupSummary> groups) {
-        node.put(
-                        "wrong",
-                        groups.stream()
-                                .filter(group -> group.state().isCritical())
-                                .count())
-                .put(
-                        "late",
-                        groups.stream().filter(group -> group.state().isLate()).count())
-                .put("paused", count(groups, ConsumerGroupHealth.PAUSED))
-                .put("unknown", count(groups, ConsumerGroupHealth.UNKNOWN));
+        node.put("wrong", count(groups, ConsumerGroupHealth::isCritical))
+                .put("late", count(groups, ConsumerGroupHealth::isLate))
+                .put("paused", count(groups, ConsumerGroupHealth.PAUSED::equals))
+                .put("unknown", count(groups, ConsumerGroupHealth.UNKNOWN::equals));
     }
 
-    private static long count(List<GroupSummary> groups, ConsumerGroupHealth state) {
-        return groups.stream().filter(group -> group.state() == state).count();
+    private static long count(List<GroupSummary> groups, Predicate<ConsumerGroupHealth> which) {
+        return groups.stream().map(GroupSummary::state).filter(which).count();
     }
 
     /** Adds the value, or null if it is unknown, so that it cannot be mistaken for 0. */
     static void put(ObjectNode node, String field, OptionalDouble value) {
-        if (value.isPresent()) {
-            node.put(field, value.getAsDouble());
-        } else {
-            node.putNull(field);
-        }
+        value.ifPresentOrElse(known -> node.put(field, known), () -> node.putNull(field));
     }
 
     static void put(ObjectNode node, String field, OptionalLong value) {
-        if (value.isPresent()) {
-            node.put(field, value.getAsLong());
-        } else {
-            node.putNull(field);
-        }
+        value.ifPresentOrElse(known -> node.put(field, known), () -> node.putNull(field));
     }
 }

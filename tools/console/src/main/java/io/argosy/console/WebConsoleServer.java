@@ -6,6 +6,7 @@ import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.argosy.admin.format.JsonDocuments;
+import io.argosy.console.ConsoleApiHandler.JsonResponse;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URLDecoder;
@@ -95,13 +96,10 @@ public final class WebConsoleServer implements AutoCloseable {
                 new ConsoleApiHandler(watcher, watcher::snapshot, backend, "", jobs, clock),
                 new LoginSessionStore(clock, random, http.getAddress().getPort()),
                 users,
-                (user, own) -> new ConsoleApiHandler(
-                        watcher,
-                        new UserSnapshotFilter(watcher, own.reader(), System::nanoTime),
-                        own,
-                        user,
-                        jobs,
-                        clock));
+                (user, own) -> {
+                    var visible = new UserSnapshotFilter(watcher, own.reader(), System::nanoTime);
+                    return new ConsoleApiHandler(watcher, visible, own, user, jobs, clock);
+                });
         WebConsoleServer console = new WebConsoleServer(http, watcher, door, jobs, entrance);
         http.createContext("/", console::serve);
         watcher.start();
@@ -143,9 +141,9 @@ public final class WebConsoleServer implements AutoCloseable {
             Map<String, String> query = query(exchange.getRequestURI().getRawQuery());
             String file = lastOf(exchange.getRequestURI().getRawPath());
             if (path.contains(API)) {
-                ConsoleApiHandler.JsonResponse reply =
-                        reply(exchange, path.substring(path.indexOf(API) + API.length()), query);
-                json(exchange, reply.status(), reply.body());
+                JsonResponse reply = reply(exchange, path.substring(path.indexOf(API) + API.length()), query);
+                headers.set("Content-Type", "application/json");
+                send(exchange, reply.status(), JsonDocuments.MAPPER.writeValueAsBytes(reply.body()));
             } else if (FILES.containsKey(file)) {
                 file(exchange, file);
             } else {
@@ -167,8 +165,7 @@ public final class WebConsoleServer implements AutoCloseable {
         return "/" + path.substring(path.lastIndexOf('/') + 1);
     }
 
-    private ConsoleApiHandler.JsonResponse reply(HttpExchange exchange, String path, Map<String, String> query)
-            throws IOException {
+    private JsonResponse reply(HttpExchange exchange, String path, Map<String, String> query) throws IOException {
         boolean isChange = exchange.getRequestMethod().equals("POST");
         if (isChange && path.equals("login")) {
             return with(exchange, request -> auth.logIn(exchange, request));
@@ -185,24 +182,17 @@ public final class WebConsoleServer implements AutoCloseable {
                 : api.get().read(path, query);
     }
 
-    private static ConsoleApiHandler.JsonResponse with(
-            HttpExchange exchange, Function<JsonNode, ConsoleApiHandler.JsonResponse> answer) throws IOException {
+    private static JsonResponse with(HttpExchange exchange, Function<JsonNode, JsonResponse> answer)
+            throws IOException {
         byte[] body = exchange.getRequestBody().readNBytes(REQUEST_BYTES_MAX + 1);
         if (body.length > REQUEST_BYTES_MAX) {
-            return new ConsoleApiHandler.JsonResponse(
-                    413, ConsoleApiHandler.error("the request exceeds 64 KiB; use the CLI instead"));
+            return JsonResponse.error(413, "the request exceeds 64 KiB; use the CLI instead");
         }
         try {
             return answer.apply(JsonDocuments.MAPPER.readTree(body));
         } catch (JsonProcessingException e) {
-            return new ConsoleApiHandler.JsonResponse(
-                    400, ConsoleApiHandler.error("the request body is not valid JSON"));
+            return JsonResponse.error(400, "the request body is not valid JSON");
         }
-    }
-
-    private static void json(HttpExchange exchange, int status, JsonNode body) throws IOException {
-        exchange.getResponseHeaders().set("Content-Type", "application/json");
-        send(exchange, status, JsonDocuments.MAPPER.writeValueAsBytes(body));
     }
 
     private static void file(HttpExchange exchange, String path) throws IOException {

@@ -40,10 +40,8 @@ public final class ConnectionDefaults implements OptionDefaults {
         OptionDefaults environment = OptionDefaults.in(around.environment());
         Optional<String> named = OptionDefaults.given(command, "profile");
         if (named.isPresent() && !named.get().equals(ProfileStore.NONE)) {
-            return new ConnectionDefaults(
-                    command,
-                    OptionDefaults.in(Map.of()),
-                    Optional.of(around.requireProfiles().readForUse(named.get())));
+            ConnectionProfile profile = around.requireProfiles().readForUse(named.get());
+            return new ConnectionDefaults(command, OptionDefaults.in(Map.of()), Optional.of(profile));
         }
         boolean without = named.isPresent()
                 || hasExplicitAddress(command)

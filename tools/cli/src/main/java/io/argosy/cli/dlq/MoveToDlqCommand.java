@@ -1,16 +1,18 @@
 package io.argosy.cli.dlq;
 
+import static io.argosy.admin.format.ControlCharEscaper.shown;
+
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.argosy.admin.AdminClient;
 import io.argosy.admin.BrokerGroupFanOut;
 import io.argosy.admin.CommandFailure;
-import io.argosy.admin.format.ControlCharEscaper;
 import io.argosy.admin.format.JsonDocuments;
 import io.argosy.cli.connection.SingleBrokerGroupCommand;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.proto.v1.BuryMessageRequest;
 import io.argosy.proto.v1.BuryMessageResponse;
 import java.util.List;
+import java.util.StringJoiner;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
@@ -78,25 +80,19 @@ final class MoveToDlqCommand extends SingleBrokerGroupCommand {
     }
 
     private String text(BuryMessageResponse moved) {
-        StringBuilder text = new StringBuilder("message " + ControlCharEscaper.shown(moved.getMessageId())
-                + " is now in the dead-letter queue of " + group + System.lineSeparator());
+        StringJoiner lines = new StringJoiner(System.lineSeparator(), "", System.lineSeparator());
+        lines.add("message " + shown(moved.getMessageId()) + " is now in the dead-letter queue of " + group);
         if (!moved.getClientId().isEmpty()) {
-            text.append("client ")
-                    .append(ControlCharEscaper.shown(moved.getClientId()))
-                    .append(" received the message last and may still be processing it")
-                    .append(System.lineSeparator());
+            lines.add("client " + shown(moved.getClientId())
+                    + " received the message last and may still be processing it");
         }
         if (!moved.getMessageGroup().isEmpty()) {
-            text.append("message group ")
-                    .append(ControlCharEscaper.shown(moved.getMessageGroup()))
-                    .append(
-                            moved.hasHeldOffset()
-                                    ? " stays blocked until offset " + moved.getHeldOffset()
-                                            + " is finished. That message was last delivered to client "
-                                            + ControlCharEscaper.shown(moved.getHeldBy())
-                                    : " resumes: its next message can be delivered now")
-                    .append(System.lineSeparator());
+            String state = moved.hasHeldOffset()
+                    ? " stays blocked until offset " + moved.getHeldOffset()
+                            + " is finished. That message was last delivered to client " + shown(moved.getHeldBy())
+                    : " resumes: its next message can be delivered now";
+            lines.add("message group " + shown(moved.getMessageGroup()) + state);
         }
-        return text.toString();
+        return lines.toString();
     }
 }

@@ -31,6 +31,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.StringJoiner;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -143,22 +144,19 @@ final class ExplainGroupCommand extends ClusterClientCommand implements Callable
         var list = body.putArray("reasons");
         reasons.forEach(reason -> list.add(reason.json()));
         common.show("ConsumerGroupExplanation", body, () -> {
-            StringBuilder text = new StringBuilder();
+            StringJoiner lines = new StringJoiner(System.lineSeparator(), "", System.lineSeparator());
             for (HealthIssue reason : reasons) {
-                text.append(reason.kind().level() == Severity.WRONG ? "!! " : "")
-                        .append(ControlCharEscaper.shown(reason.what()))
-                        .append(System.lineSeparator());
+                lines.add((reason.kind().level() == Severity.WRONG ? "!! " : "")
+                        + ControlCharEscaper.shown(reason.what()));
                 if (!reason.next().isEmpty()) {
-                    text.append("   ")
-                            .append(ControlCharEscaper.shown(reason.next()))
-                            .append(System.lineSeparator());
+                    lines.add("   " + ControlCharEscaper.shown(reason.next()));
                 }
             }
             if (lateIn.filter(time -> !time.isZero()).isPresent()) {
-                text.append("At this rate, the consumer group will lag by " + Durations.format(late) + " at "
-                        + LocalTimeFormat.shown(lateAt.orElseThrow()) + "." + System.lineSeparator());
+                lines.add("At this rate, the consumer group will lag by " + Durations.format(late) + " at "
+                        + LocalTimeFormat.shown(lateAt.orElseThrow()) + ".");
             }
-            return text.toString();
+            return lines.toString();
         });
         return wrong ? CliExitCodes.PARTIAL : CliExitCodes.OK;
     }

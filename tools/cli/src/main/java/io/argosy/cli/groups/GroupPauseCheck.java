@@ -12,7 +12,6 @@ import io.argosy.proto.v1.GroupSettingsInfo;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
-import java.time.LocalDateTime;
 import java.time.ZoneId;
 import java.util.Comparator;
 import java.util.Optional;
@@ -52,7 +51,7 @@ public final class GroupPauseCheck {
                             name,
                             settings.getPausedUntilMillis(),
                             settings.getPauseReason(),
-                            LocalDateTime.now(ZoneId.systemDefault()).toLocalDate(),
+                            LocalDate.now(ZoneId.systemDefault()),
                             ZoneId.systemDefault()));
         } catch (CommandFailure | ArgosyException e) {
             // Ignore the failed check, because consuming works without the admin ports and the cluster secret.

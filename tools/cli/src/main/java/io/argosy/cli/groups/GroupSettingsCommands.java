@@ -102,15 +102,6 @@ final class GroupSettingsCommands {
                                 + " topics)")
         private @Nullable String ackTimeout;
 
-        boolean isEmpty() {
-            return attempts == null
-                    && delays.isEmpty()
-                    && from == null
-                    && keepFilters == null
-                    && ifAllFail == null
-                    && ackTimeout == null;
-        }
-
         ConfigureGroupRequest.Builder request() {
             ConfigureGroupRequest.Builder request = ConfigureGroupRequest.newBuilder();
             if (attempts != null) {
@@ -191,10 +182,11 @@ final class GroupSettingsCommands {
 
         @Override
         ConfigureGroupRequest.Builder request() {
+            ConfigureGroupRequest.Builder request = settings.request();
             CommandFailure.usageIf(
-                    settings.isEmpty(),
+                    request.build().equals(ConfigureGroupRequest.getDefaultInstance()),
                     "nothing to change: specify --attempts, --delays, --from, --keep-filters, --if-all-fail or --ack-timeout");
-            return settings.request();
+            return request;
         }
     }
 

@@ -44,10 +44,9 @@ final class SeekCommands {
                 Instant at = TimeArgumentParser.of(wanted)
                         .orElseThrow(() -> CommandFailure.usage(
                                 "invalid --to-time " + wanted + ": use a time such as " + TimeArgumentParser.EXAMPLES));
-                if (at.isAfter(Instant.now())) {
-                    throw CommandFailure.usage(
-                            "--to-time " + wanted + " is in the future; use --to-latest to skip all messages");
-                }
+                CommandFailure.usageIf(
+                        at.isAfter(Instant.now()),
+                        "--to-time " + wanted + " is in the future; use --to-latest to skip all messages");
                 return request.setTimeMillis(at.toEpochMilli());
             }
             if (offset != null) {

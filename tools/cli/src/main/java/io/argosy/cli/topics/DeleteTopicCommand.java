@@ -197,14 +197,10 @@ final class DeleteTopicCommand extends MultiBrokerGroupCommand {
     static String describeLoss(DescribeTopicResponse topic, boolean forGood) {
         StringBuilder text =
                 new StringBuilder("this deletes topic " + topic.getTopic().getName() + " and its " + contents(topic));
-        if (forGood) {
-            text.append(" permanently");
-        } else {
-            text.append(
-                    topic.getCanComeBack()
-                            ? "; it can be restored for 24 hours"
-                            : " permanently, because the feature level is below 9");
-        }
+        String undo = topic.getCanComeBack()
+                ? "; it can be restored for 24 hours"
+                : " permanently, because the feature level is below 9";
+        text.append(forGood ? " permanently" : undo);
         if (topic.getConsumerGroupsCount() > 0) {
             text.append("; consumer groups that read it: ").append(String.join(", ", topic.getConsumerGroupsList()));
         }

@@ -83,11 +83,7 @@ final class SpreadTopicCommand extends MultiBrokerGroupCommand {
         for (List<GroupResult<TopicInfo>> parts : topics.values()) {
             List<GroupResult<TopicInfo>> added = spread(admin, each, new TopicByBrokerGroup(parts), targets);
             if (!all) {
-                added.forEach(place -> NewTopicRouting.awaitRoute(
-                        common.access(),
-                        name,
-                        place.group().name(),
-                        place.answer().getQueueCount()));
+                added.forEach(place -> NewTopicRouting.awaitRoute(common.access(), name, place));
             }
             if (!all || !added.isEmpty()) {
                 parts.addAll(added);
@@ -113,13 +109,8 @@ final class SpreadTopicCommand extends MultiBrokerGroupCommand {
             return List.of();
         }
         try {
-            return TopicExpander.spread(
-                    admin,
-                    each,
-                    settings.getName(),
-                    topic.groups(),
-                    without,
-                    queues == null ? OptionalInt.empty() : OptionalInt.of(queues));
+            OptionalInt count = queues == null ? OptionalInt.empty() : OptionalInt.of(queues);
+            return TopicExpander.spread(admin, each, settings.getName(), topic.groups(), without, count);
         } catch (CommandFailure e) {
             if (!all || !e.isRejected()) {
                 throw e;

@@ -3,8 +3,8 @@ package io.argosy.cli.topics;
 import io.argosy.proto.v1.TopicPermission;
 import io.argosy.proto.v1.TopicType;
 import java.util.ArrayList;
+import java.util.List;
 import java.util.Locale;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
@@ -25,10 +25,12 @@ final class TopicOptionConverters {
         return known(values, prefix)
                 .filter(value -> word(value, prefix).equals(text.toLowerCase(Locale.ROOT)))
                 .findFirst()
-                .orElseThrow(() -> new TypeConversionException("'" + text + "' is not one of: "
-                        + known(values, prefix)
-                                .map(value -> word(value, prefix))
-                                .collect(Collectors.joining(", "))));
+                .orElseThrow(() -> new TypeConversionException(
+                        "'" + text + "' is not one of: " + String.join(", ", words(values, prefix))));
+    }
+
+    private static <E extends Enum<E>> List<String> words(E[] values, String prefix) {
+        return known(values, prefix).map(value -> word(value, prefix)).toList();
     }
 
     private static <E extends Enum<E>> Stream<E> known(E[] values, String prefix) {
@@ -42,9 +44,7 @@ final class TopicOptionConverters {
         private static final long serialVersionUID = 1L;
 
         TypeCompletions() {
-            super(known(TopicType.values(), TYPE)
-                    .map(value -> word(value, TYPE))
-                    .toList());
+            super(words(TopicType.values(), TYPE));
         }
     }
 
@@ -53,9 +53,7 @@ final class TopicOptionConverters {
         private static final long serialVersionUID = 1L;
 
         PermissionCompletions() {
-            super(known(TopicPermission.values(), PERMISSION)
-                    .map(value -> word(value, PERMISSION))
-                    .toList());
+            super(words(TopicPermission.values(), PERMISSION));
         }
     }
 

@@ -71,12 +71,8 @@ public record AlterTopic(AlterTopicRequest request, boolean addsQueues) implemen
         if (TopicChange.isCopied(request)) {
             each.deferUnreachable(after.newest().getChangedMillis());
         }
-        return ChangeResult.of(
-                after,
-                request.getRetentionMillis() == 0
-                        ? List.of()
-                        : retentionNote(
-                                answers.stream().map(GroupResult::answer).toList()));
+        var responses = answers.stream().map(GroupResult::answer).toList();
+        return ChangeResult.of(after, request.getRetentionMillis() == 0 ? List.of() : retentionNote(responses));
     }
 
     private List<String> retentionNote(List<AlterTopicResponse> answers) {

@@ -28,12 +28,8 @@ public record ChangeResult(
     }
 
     static ChangeResult of(TopicByBrokerGroup topic, List<String> notes) {
-        return new ChangeResult(
-                "Topic",
-                topic.json(),
-                "",
-                Optional.of(new ListResult<>("Topic", topic.rows(), ListTopics.FIELDS)),
-                notes);
+        var table = new ListResult<>("Topic", topic.rows(), ListTopics.FIELDS);
+        return new ChangeResult("Topic", topic.json(), "", Optional.of(table), notes);
     }
 
     /** Returns the summary and the table, with at most {@code width} characters in each line of the table. */

@@ -11,6 +11,7 @@ import io.argosy.admin.query.GroupSettingsFormat;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.internal.admin.SettingsChangeRequests;
 import io.argosy.proto.v1.ConfigureGroupRequest;
+import io.argosy.proto.v1.ConfigureGroupResponse;
 import io.argosy.proto.v1.GroupSettingsInfo;
 import java.time.Duration;
 import java.util.List;
@@ -35,8 +36,9 @@ public record ConfigureGroup(ConfigureGroupRequest request) implements ClusterCh
     @Override
     public ChangeResult apply(AdminClient admin, BrokerGroupFanOut each) {
         String name = request.getName();
-        List<GroupResult<GroupSettingsInfo>> done = change(admin, each, each.groups(admin));
-        List<GroupSettingsInfo> results = done.stream().map(GroupResult::answer).toList();
+        var done = change(admin, each, each.groups(admin));
+        List<GroupSettingsInfo> results =
+                done.stream().map(part -> part.answer().getSettings()).toList();
         GroupSettingsInfo settings = results.get(0);
         CommandFailure.rejectIf(
                 SettingsChangeRequests.ignoredIfAllFail(request, results),
@@ -81,13 +83,10 @@ public record ConfigureGroup(ConfigureGroupRequest request) implements ClusterCh
         }
     }
 
-    private List<GroupResult<GroupSettingsInfo>> change(AdminClient admin, BrokerGroupFanOut each, List<Group> groups) {
+    private List<GroupResult<ConfigureGroupResponse>> change(
+            AdminClient admin, BrokerGroupFanOut each, List<Group> groups) {
         if (groups.size() == 1) {
-            return each.change(
-                    admin,
-                    groups,
-                    where -> admin.ask(where, stub -> stub.configureGroup(request))
-                            .getSettings());
+            return each.send(admin, groups, stub -> stub.configureGroup(request));
         }
         String name = request.getName();
         GroupSettingsByBrokerGroup places = GroupSettingsByBrokerGroup.of(admin, each, groups, name);

@@ -67,8 +67,7 @@ public record CreateTopic(
                                 + " was created as a normal topic instead of a FIFO topic, because the brokers run an older"
                                 + " version. Upgrade the brokers, then run 'argosy topic alter --type fifo "
                                 + ShellQuoting.quoteLast(name) + "'");
-                NewTopicRouting.awaitRoute(
-                        admin.access(), name, part.group().name(), part.answer().getQueueCount());
+                NewTopicRouting.awaitRoute(admin.access(), name, part);
             }
         }
         return ChangeResult.of(topic, List.of());
@@ -90,11 +89,12 @@ public record CreateTopic(
             return candidates;
         }
         List<GroupResult<Optional<TopicInfo>>> found = each.query(admin, candidates, where -> find(admin, where, name));
-        if (found.stream().anyMatch(part -> part.answer().isPresent())) {
-            return found.stream()
-                    .filter(part -> part.answer().isPresent())
-                    .map(GroupResult::group)
-                    .toList();
+        List<Group> hosts = found.stream()
+                .filter(part -> part.answer().isPresent())
+                .map(GroupResult::group)
+                .toList();
+        if (!hosts.isEmpty()) {
+            return hosts;
         }
         List<Group> takers = BrokerGroups.hostsFor(
                 name, found.stream().map(GroupResult::group).toList());

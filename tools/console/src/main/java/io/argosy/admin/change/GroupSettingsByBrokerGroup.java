@@ -8,7 +8,7 @@ import io.argosy.admin.format.ControlCharEscaper;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.internal.admin.SettingsChangeRequests;
 import io.argosy.proto.v1.ConfigureGroupRequest;
-import io.argosy.proto.v1.GroupSettingsInfo;
+import io.argosy.proto.v1.ConfigureGroupResponse;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -64,14 +64,13 @@ public final class GroupSettingsByBrokerGroup {
      * Applies the change in the given broker groups. Creates the consumer group where it is missing, if it exists in
      * another broker group.
      */
-    public List<GroupResult<GroupSettingsInfo>> change(
+    public List<GroupResult<ConfigureGroupResponse>> change(
             AdminClient admin, BrokerGroupFanOut each, List<Group> groups, ConfigureGroupRequest change) {
         long nowMillis = System.currentTimeMillis();
         return each.change(
                 admin,
                 groups,
-                where -> admin.ask(where, stub -> stub.configureGroup(request(where, change, nowMillis)))
-                        .getSettings());
+                where -> admin.ask(where, stub -> stub.configureGroup(request(where, change, nowMillis))));
     }
 
     /**

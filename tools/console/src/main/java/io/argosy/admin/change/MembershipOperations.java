@@ -212,7 +212,10 @@ public final class MembershipOperations {
             if (!insistence.reason.equals("UNREACHABLE")) {
                 throw e;
             }
-            Optional<Integer> who = replicaWithAdminPort(admin, learner.getPeerAddress());
+            // If the address is not an admin port, the original error of the leader is reported.
+            Optional<Integer> who = CommandFailure.unless(
+                    any -> true,
+                    () -> admin.describeAt(learner.getPeerAddress()).getReplicaId());
             if (who.isPresent()) {
                 throw CommandFailure.rejected(learner.getPeerAddress() + " is the admin port of replica " + who.get()
                         + ", but --peer requires the peer port. The default peer address would be "
@@ -225,7 +228,7 @@ public final class MembershipOperations {
     private static void checkAdmin(AdminClient admin, int id, String address) {
         int found;
         try {
-            found = replicaAt(admin, address);
+            found = admin.describeAt(address).getReplicaId();
         } catch (CommandFailure e) {
             if (!e.isUnreachable()) {
                 throw e;
@@ -237,15 +240,6 @@ public final class MembershipOperations {
                 found != id,
                 "the server at " + address + " is replica " + found + ", not " + id
                         + ": specify the admin address of replica " + id);
-    }
-
-    private static Optional<Integer> replicaWithAdminPort(AdminClient admin, String address) {
-        // If the address is not an admin port, the caller reports the leader's original error.
-        return CommandFailure.unless(any -> true, () -> replicaAt(admin, address));
-    }
-
-    private static int replicaAt(AdminClient admin, String address) {
-        return admin.describeAt(address).getReplicaId();
     }
 
     /**
@@ -269,16 +263,14 @@ public final class MembershipOperations {
      */
     public static void checkMember(AdminClient admin, Group group, int id) {
         ChangeMembershipRequest request = removalDryRun(id);
-        new RetryingRequest<>(
-                        new ChangeRequest<>(
-                                stub -> stub.changeMembership(request),
-                                judged -> MAY_HIDE_UNKNOWN.contains(judged.getReason())
-                                        ? judged.getStatus()
-                                        : AdminStatus.getDefaultInstance(),
-                                ChangeMembershipResponse::getReason,
-                                ""),
-                        defaultRetry(admin))
-                .run(admin, group);
+        var check = new ChangeRequest<ChangeMembershipResponse>(
+                stub -> stub.changeMembership(request),
+                judged -> MAY_HIDE_UNKNOWN.contains(judged.getReason())
+                        ? judged.getStatus()
+                        : AdminStatus.getDefaultInstance(),
+                ChangeMembershipResponse::getReason,
+                "");
+        new RetryingRequest<>(check, defaultRetry(admin)).run(admin, group);
     }
 
     private static ChangeMembershipRequest removalDryRun(int id) {
@@ -287,12 +279,8 @@ public final class MembershipOperations {
 
     public static void setPriority(AdminClient admin, Group group, int id, int priority) {
         // The request is idempotent.
-        changeWithRetry(
-                admin,
-                group,
-                ChangeMembershipRequest.newBuilder()
-                        .setPrioritise(Prioritise.newBuilder().setReplicaId(id).setPriority(priority)),
-                "");
+        var wanted = Prioritise.newBuilder().setReplicaId(id).setPriority(priority);
+        changeWithRetry(admin, group, ChangeMembershipRequest.newBuilder().setPrioritise(wanted), "");
     }
 
     public static void flush(AdminClient admin, Group group, FlushMode mode) {

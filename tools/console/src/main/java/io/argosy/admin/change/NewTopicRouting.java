@@ -1,9 +1,11 @@
 package io.argosy.admin.change;
 
+import io.argosy.admin.BrokerGroupFanOut.GroupResult;
 import io.argosy.admin.ClusterConnectionConfig;
 import io.argosy.admin.RetryingClusterClient;
 import io.argosy.client.ArgosyException;
 import io.argosy.client.QueueRef;
+import io.argosy.proto.v1.TopicInfo;
 import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 
@@ -18,8 +20,10 @@ public final class NewTopicRouting {
 
     private NewTopicRouting() {}
 
-    /** Waits up to two seconds until the topic's route has the given number of queues in the broker group. */
-    public static void awaitRoute(ClusterConnectionConfig cluster, String topic, String where, int queues) {
+    /** Waits up to two seconds until the topic's route has all the queues of the given broker group. */
+    public static void awaitRoute(ClusterConnectionConfig cluster, String topic, GroupResult<TopicInfo> place) {
+        String where = place.group().name();
+        int queues = place.answer().getQueueCount();
         long beganNanos = System.nanoTime();
         while (!isKnown(cluster, topic, where, queues) && System.nanoTime() - beganNanos < TIMEOUT_NANOS) {
             LockSupport.parkNanos(PAUSE_NANOS);

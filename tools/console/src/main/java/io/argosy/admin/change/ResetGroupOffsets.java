@@ -48,7 +48,7 @@ public record ResetGroupOffsets(SeekGroupRequest request) implements ClusterChan
         String group = request.getGroup();
         String topic = request.getTopic();
         List<GroupResult<SeekGroupResponse>> parts =
-                each.change(admin, places(admin, each), where -> admin.ask(where, stub -> stub.seekGroup(request)));
+                each.send(admin, places(admin, each), stub -> stub.seekGroup(request));
         if (parts.stream().allMatch(part -> part.answer().getConsumersUnknown())) {
             each.say("note: the broker has not seen consumer group " + group + " read " + topic + ". If its"
                     + " consumers are RocketMQ broadcast consumers, this command has no effect on them: edit or"
@@ -95,11 +95,10 @@ public record ResetGroupOffsets(SeekGroupRequest request) implements ClusterChan
                 known = GroupSettingsByBrokerGroup.of(admin, each, admin.groups(), group);
             }
             if (!known.having(true).isEmpty()) {
-                known.change(
-                        admin,
-                        each,
-                        known.having(false).stream().filter(places::contains).toList(),
-                        ConfigureGroupRequest.newBuilder().setName(group).build());
+                List<Group> without =
+                        known.having(false).stream().filter(places::contains).toList();
+                var create = ConfigureGroupRequest.newBuilder().setName(group);
+                known.change(admin, each, without, create.build());
             }
         }
         return places;

@@ -108,11 +108,9 @@ public record UndoDeletion(
                     .setChangedMillis(changedMillis)
                     .setDryRun(dryRun)
                     .build();
-            return new RestoreResult(
-                    part.info(),
-                    admin.ask(
-                            where,
-                            stub -> kind == Kind.TOPIC ? stub.undeleteTopic(request) : stub.undeleteGroup(request)));
+            UndeleteResponse said = admin.ask(
+                    where, stub -> kind == Kind.TOPIC ? stub.undeleteTopic(request) : stub.undeleteGroup(request));
+            return new RestoreResult(part.info(), said);
         };
         List<Group> places = List.copyOf(parts.keySet());
         if (places.size() > 1) {
@@ -128,15 +126,7 @@ public record UndoDeletion(
         if (replace && !elsewhere.isEmpty()) {
             deleteOthers(admin, each, elsewhere, name);
         }
-        sayWhatStaysDeleted(
-                each,
-                all.stream()
-                        .map(DeletedResource::where)
-                        .filter(elsewhere::contains)
-                        .map(Group::name)
-                        .distinct()
-                        .sorted()
-                        .collect(Collectors.joining(",")));
+        sayWhatStaysDeleted(each, all, elsewhere);
         back.forEach(part -> parts.remove(part.group()));
         if (!parts.isEmpty()) {
             each.markPartial();
@@ -169,15 +159,9 @@ public record UndoDeletion(
     }
 
     private Object delete(AdminClient admin, Group where, String name) {
-        return kind == Kind.TOPIC
-                ? admin.ask(
-                        where,
-                        stub -> stub.deleteTopic(
-                                DeleteTopicRequest.newBuilder().setName(name).build()))
-                : admin.ask(
-                        where,
-                        stub -> stub.deleteGroup(
-                                DeleteGroupRequest.newBuilder().setName(name).build()));
+        var topic = DeleteTopicRequest.newBuilder().setName(name).build();
+        var group = DeleteGroupRequest.newBuilder().setName(name).build();
+        return admin.ask(where, stub -> kind == Kind.TOPIC ? stub.deleteTopic(topic) : stub.deleteGroup(group));
     }
 
     /**
@@ -260,7 +244,14 @@ public record UndoDeletion(
      * Tells the user about broker groups in which the resource stays deleted. Deletions are matched across broker
      * groups by time, so one that completed late or under a wrong clock is not restored with the others.
      */
-    private void sayWhatStaysDeleted(BrokerGroupFanOut each, String where) {
+    private void sayWhatStaysDeleted(BrokerGroupFanOut each, List<DeletedResource> all, List<Group> elsewhere) {
+        String where = all.stream()
+                .map(DeletedResource::where)
+                .filter(elsewhere::contains)
+                .map(Group::name)
+                .distinct()
+                .sorted()
+                .collect(Collectors.joining(","));
         if (!where.isEmpty()) {
             each.say("note: a " + kind.words + " " + original + " was deleted in " + where
                     + " at a different time and was not restored; to restore it too, run: "

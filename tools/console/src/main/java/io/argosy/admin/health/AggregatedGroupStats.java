@@ -211,7 +211,7 @@ public record AggregatedGroupStats(
     }
 
     /** Groups the items by a key, and keeps their order. */
-    public static <T> Map<String, List<T>> groupBy(List<T> items, Function<T, String> key) {
+    public static <K, T> Map<K, List<T>> groupBy(List<T> items, Function<T, K> key) {
         return items.stream().collect(Collectors.groupingBy(key, LinkedHashMap::new, Collectors.toList()));
     }
 

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
@@ -47,10 +48,8 @@ public record ClusterHealth(List<HealthIssue> troubles) {
                 .forEach(copy -> troubles.add(new HealthIssue(HealthIssueKind.NAME_TAKEN, "", copy)));
         for (Refused refused : cluster.refused()) {
             String name = refused.groupName() + "/" + refused.replicaId();
-            troubles.add(new HealthIssue(
-                    HealthIssueKind.NAME_TAKEN,
-                    name,
-                    "rejected: " + name + " at " + refused.clientAddress() + ": " + refused.reason()));
+            String what = "rejected: " + name + " at " + refused.clientAddress() + ": " + refused.reason();
+            troubles.add(new HealthIssue(HealthIssueKind.NAME_TAKEN, name, what));
         }
         ClusterSecretCheck secrets = new ClusterSecretCheck(seen);
         TlsHealthCheck encryption = new TlsHealthCheck(seen);
@@ -134,19 +133,16 @@ public record ClusterHealth(List<HealthIssue> troubles) {
             absence(each, seen).ifPresent(troubles::add);
             each.own().ifPresent(own -> troubles.addAll(of(each, own, seen)));
         }
-        List<DescribeReplicaResponse> answers = answers(group, seen);
+        List<DescribeReplicaResponse> answers = ObservedReplica.answers(group, seen);
         troubles.addAll(UnreadRetentionIssues.of(answers));
         int changes = answers.stream()
                 .mapToInt(DescribeReplicaResponse::getRecentLeaderChanges)
                 .max()
                 .orElse(0);
         if (changes > AlertThreshold.LEADER_CHANGES.value()) {
-            troubles.add(
-                    new HealthIssue(
-                            HealthIssueKind.LEADER_CHANGES,
-                            group.name(),
-                            "broker group " + group.name() + " had " + changes
-                                    + " leader changes in 10 minutes: check for packet loss between the replicas and for slow disks"));
+            String what = "broker group " + group.name() + " had " + changes
+                    + " leader changes in 10 minutes: check for packet loss between the replicas and for slow disks";
+            troubles.add(new HealthIssue(HealthIssueKind.LEADER_CHANGES, group.name(), what));
         }
         return troubles;
     }
@@ -200,33 +196,27 @@ public record ClusterHealth(List<HealthIssue> troubles) {
 
     /** Returns the issue for a replica that does not respond to its leader, to this command, or to both. */
     private static Optional<HealthIssue> absence(ObservedReplica each, List<ObservedReplica> seen) {
-        String name = "replica " + each.name();
+
         if (each.problem().startsWith(ClusterSecretCheck.DIFFERS)) {
-            return Optional.of(
-                    new HealthIssue(HealthIssueKind.SECRETS_DIFFER, each.name(), name + ": " + each.problem()));
+            return Optional.of(each.issue(HealthIssueKind.SECRETS_DIFFER, ": " + each.problem()));
         }
-        Optional<StoppedReplica> stopped = each.own().isPresent() ? Optional.empty() : stopReason(each, seen);
+        Optional<StoppedReplica> stopped = each.own().isPresent()
+                ? Optional.empty()
+                : stopReason(each.replica().replicaId(), ObservedReplica.answers(each.group(), seen));
         if (stopped.isPresent()) {
-            return Optional.of(new HealthIssue(
+            return Optional.of(each.issue(
                     HealthIssueKind.REPLICA_DOWN,
-                    each.name(),
-                    name + " shut itself down "
+                    " shut itself down "
                             + TextFormatting.span(stopped.get().getAgeMillis() / 1e3) + " ago, exit code "
                             + stopped.get().getExitCode() + ": " + stopped.get().getReason() + ". Start it again"));
         }
         Optional<Long> silence = each.silence(seen);
         if (silence.isPresent()) {
-            return Optional.of(silent(
-                    each,
-                    silence.get(),
-                    ObservedReplica.leaderOf(each.group(), seen).orElseThrow()));
+            var leader = ObservedReplica.leaderOf(each.group(), seen).orElseThrow();
+            return Optional.of(silent(each, silence.get(), leader));
         }
-        return each.problem().isEmpty()
-                ? Optional.empty()
-                : Optional.of(new HealthIssue(
-                        each.isDown(seen) ? HealthIssueKind.REPLICA_DOWN : HealthIssueKind.REPLICA_UNASKED,
-                        each.name(),
-                        name + ": " + each.problem()));
+        HealthIssueKind kind = each.isDown(seen) ? HealthIssueKind.REPLICA_DOWN : HealthIssueKind.REPLICA_UNASKED;
+        return each.problem().isEmpty() ? Optional.empty() : Optional.of(each.issue(kind, ": " + each.problem()));
     }
 
     private static HealthIssue silent(ObservedReplica each, long millis, DescribeReplicaResponse leader) {
@@ -321,11 +311,6 @@ public record ClusterHealth(List<HealthIssue> troubles) {
                                 + "that of the other replica, so one of the two clocks is wrong. Check the clocks of both machines");
     }
 
-    /** Returns the shutdown reason that an unreachable replica sent to its peers before it stopped. */
-    public static Optional<StoppedReplica> stopReason(ObservedReplica gone, List<ObservedReplica> seen) {
-        return stopReason(gone.replica().replicaId(), answers(gone.group(), seen));
-    }
-
     /**
      * Returns the shutdown reason that the replica sent to its peers.
      *
@@ -336,13 +321,6 @@ public record ClusterHealth(List<HealthIssue> troubles) {
                 .flatMap(own -> own.getStoppedList().stream())
                 .filter(stopped -> stopped.getReplicaId() == replicaId)
                 .min(Comparator.comparingLong(StoppedReplica::getAgeMillis));
-    }
-
-    private static List<DescribeReplicaResponse> answers(Group group, List<ObservedReplica> seen) {
-        return seen.stream()
-                .filter(each -> each.group().equals(group))
-                .flatMap(each -> each.own().stream())
-                .toList();
     }
 
     /** Summarizes a replica's corrupted log ranges in one line. {@code -o json} lists each range. */
@@ -363,7 +341,7 @@ public record ClusterHealth(List<HealthIssue> troubles) {
      * leader late.
      */
     private static Optional<String> leaderless(Group group, List<ObservedReplica> seen) {
-        List<DescribeReplicaResponse> answers = answers(group, seen);
+        List<DescribeReplicaResponse> answers = ObservedReplica.answers(group, seen);
         String has = "broker group " + group.name() + " has ";
         if (answers.stream().allMatch(own -> own.getLeaderId() == 0)) {
             Optional<String> lacks = NoLeaderDiagnosis.mostCurrent(answers)
@@ -379,5 +357,13 @@ public record ClusterHealth(List<HealthIssue> troubles) {
         String of = catchup.getTotalBytes() > 0 ? " of " + catchup.getTotalBytes() : "";
         return catchup.getWhat() + " from replica " + catchup.getFromReplica() + ": " + catchup.getDoneBytes() + of
                 + " bytes";
+    }
+
+    /** Returns the comma-separated names of the servers whose value matches. */
+    static <T> String serverNames(Map<String, T> servers, Predicate<T> which) {
+        return servers.entrySet().stream()
+                .filter(server -> which.test(server.getValue()))
+                .map(Map.Entry::getKey)
+                .collect(Collectors.joining(", "));
     }
 }

@@ -11,7 +11,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.Predicate;
 
 /** Checks that all servers accept the same cluster secret, or the same two secrets during a rotation. */
 public final class ClusterSecretCheck {
@@ -68,7 +67,7 @@ public final class ClusterSecretCheck {
                 servers.values().stream().filter(secrets -> secrets.size() > 1).findFirst();
         ByteString newest =
                 change.map(secrets -> secrets.get(secrets.size() - 1)).orElseGet(this::mostCommon);
-        String without = serverNames(secrets -> !secrets.contains(newest));
+        String without = ClusterHealth.serverNames(servers, secrets -> !secrets.contains(newest));
         if (change.isEmpty()) {
             problems.add(without + ": " + DIFFERS + CORRECT);
         } else if (!without.isEmpty()) {
@@ -76,7 +75,7 @@ public final class ClusterSecretCheck {
                     + ": copy the secret file from the other servers. Servers reload the file within seconds");
         }
         if (servers.values().stream().anyMatch(List.of(newest)::equals)) {
-            String both = serverNames(secrets -> secrets.size() > 1);
+            String both = ClusterHealth.serverNames(servers, secrets -> secrets.size() > 1);
             if (!both.isEmpty()) {
                 problems.add("the old cluster secret is still accepted by " + both
                         + ": install a secret file that contains only the new secret. Servers reload the file within"
@@ -104,14 +103,5 @@ public final class ClusterSecretCheck {
                 .max(Map.Entry.comparingByValue())
                 .orElseThrow()
                 .getKey();
-    }
-
-    private String serverNames(Predicate<List<ByteString>> which) {
-        return String.join(
-                ", ",
-                servers.entrySet().stream()
-                        .filter(server -> which.test(server.getValue()))
-                        .map(Map.Entry::getKey)
-                        .toList());
     }
 }

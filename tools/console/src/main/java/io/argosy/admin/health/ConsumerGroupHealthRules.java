@@ -72,11 +72,8 @@ public final class ConsumerGroupHealthRules {
         ofCluster.stream()
                 .filter(trouble -> trouble.figures().path("group").asText().equals(facts.name()))
                 .forEach(all::add);
-        all.addAll(of(
-                List.of(),
-                letters.stream()
-                        .filter(each -> each.group().equals(facts.name()))
-                        .toList()));
+        var own = letters.stream().filter(each -> each.group().equals(facts.name()));
+        all.addAll(of(List.of(), own.toList()));
         return all.isEmpty()
                 ? List.of(rules.issue(HealthIssueKind.KEEPS, "The consumer group is keeping up.", "", figures()))
                 : all;

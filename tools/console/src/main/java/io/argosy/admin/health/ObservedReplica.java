@@ -23,11 +23,15 @@ public record ObservedReplica(Group group, Replica replica, Optional<DescribeRep
 
     /** Returns the status reported by the broker group's leader, or empty if no leader responded. */
     static Optional<DescribeReplicaResponse> leaderOf(Group group, List<ObservedReplica> all) {
+        return answers(group, all).stream().filter(NoLeaderDiagnosis::leads).findFirst();
+    }
+
+    /** Returns the responses of the replicas of the broker group that responded. */
+    public static List<DescribeReplicaResponse> answers(Group group, List<ObservedReplica> all) {
         return all.stream()
                 .filter(each -> each.group.equals(group))
                 .flatMap(each -> each.own.stream())
-                .filter(NoLeaderDiagnosis::leads)
-                .findFirst();
+                .toList();
     }
 
     /**
@@ -35,9 +39,7 @@ public record ObservedReplica(Group group, Replica replica, Optional<DescribeRep
      * late.
      */
     public static Optional<Integer> leaderId(Group group, List<ObservedReplica> all) {
-        List<DescribeReplicaResponse> answers = all.stream()
-                .filter(each -> each.group.equals(group))
-                .flatMap(each -> each.own.stream())
+        List<DescribeReplicaResponse> answers = answers(group, all).stream()
                 .filter(own -> !NoLeaderDiagnosis.isEmpty(own))
                 .toList();
         if (answers.isEmpty()) {

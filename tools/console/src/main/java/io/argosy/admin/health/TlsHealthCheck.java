@@ -7,7 +7,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.function.Predicate;
 
 /** Reports servers that accept plaintext connections or whose TLS certificates expire soon. */
 final class TlsHealthCheck {
@@ -33,12 +32,13 @@ final class TlsHealthCheck {
 
     List<String> plaintext() {
         List<String> notes = new ArrayList<>();
-        String open = serverNames(server -> !server.getPeersRequired());
+        String open = ClusterHealth.serverNames(servers, server -> !server.getPeersRequired());
         if (!open.isEmpty()) {
             notes.add(open + " still accepts connections from servers that use self-signed certificates or plaintext."
                     + " Once all servers run this version, set 'peer.tls: required' there");
         }
-        String plaintext = checksUsers ? serverNames(server -> !server.getClientsRequired()) : "";
+        String plaintext =
+                checksUsers ? ClusterHealth.serverNames(servers, server -> !server.getClientsRequired()) : "";
         if (!plaintext.isEmpty()) {
             notes.add("clients with access keys can connect to " + plaintext
                     + " in plaintext, which exposes their request signatures; once all clients use TLS, set 'client.tls:"
@@ -70,14 +70,5 @@ final class TlsHealthCheck {
             return "has expired";
         }
         return "expires in " + (left.toDays() < 2 ? left.toHours() + " hours" : left.toDays() + " days");
-    }
-
-    private String serverNames(Predicate<EncryptionInfo> which) {
-        return String.join(
-                ", ",
-                servers.entrySet().stream()
-                        .filter(server -> which.test(server.getValue()))
-                        .map(Map.Entry::getKey)
-                        .toList());
     }
 }

@@ -81,18 +81,14 @@ final class BacklogHealthCheck {
 
     /** Returns the broker group with only the replicas that responded and have data. */
     private static Group answering(Group group, List<ObservedReplica> seen) {
-        return new Group(
-                group.name(),
-                group.uuid(),
-                group.term(),
-                Optional.empty(),
-                seen.stream()
-                        .filter(each -> each.group().equals(group))
-                        .filter(each -> each.own()
-                                .filter(own -> !NoLeaderDiagnosis.isEmpty(own))
-                                .isPresent())
-                        .map(ObservedReplica::replica)
-                        .toList());
+        var replicas = seen.stream()
+                .filter(each -> each.group().equals(group))
+                .filter(each -> each.own()
+                        .filter(own -> !NoLeaderDiagnosis.isEmpty(own))
+                        .isPresent())
+                .map(ObservedReplica::replica)
+                .toList();
+        return new Group(group.name(), group.uuid(), group.term(), Optional.empty(), replicas);
     }
 
     /**

@@ -56,17 +56,14 @@ public record DescribeCluster(boolean withGroups) implements ClusterQuery<Descri
             health.problems().forEach(body.putArray("problems")::add);
             ArrayNode groups = body.putArray("groups");
             for (Group group : cluster.groups()) {
+                var replicas = rows().stream().filter(row -> row.each.group().equals(group));
                 groups.addObject()
                         .put("name", group.name())
                         .put("uuid", group.uuid())
                         .put("term", group.term())
                         .put("leaderId", ObservedReplica.leaderId(group, seen).orElse(0))
                         .put("leaving", group.leaving())
-                        .set(
-                                "replicas",
-                                REPLICAS.array(rows().stream()
-                                        .filter(row -> row.each.group().equals(group))
-                                        .toList()));
+                        .set("replicas", REPLICAS.array(replicas.toList()));
             }
             health.notes().forEach(body.putArray("notes")::add);
             ArrayNode troubles = body.putArray("troubles");
@@ -129,9 +126,7 @@ public record DescribeCluster(boolean withGroups) implements ClusterQuery<Descri
                 said.failure().filter(why -> said.refused()).ifPresent(refusals::add);
                 String problem = said.refused() && admin.hasSecret()
                         ? ClusterSecretCheck.DIFFERS + ", so it cannot join the cluster" + ClusterSecretCheck.CORRECT
-                        : said.failure()
-                                .map(why -> String.valueOf(why.getMessage()))
-                                .orElse("");
+                        : said.failure().map(CommandFailure::getMessage).orElse("");
                 seen.add(new ObservedReplica(group, said.replica(), said.answer(), problem));
             }
         }
@@ -156,9 +151,7 @@ public record DescribeCluster(boolean withGroups) implements ClusterQuery<Descri
          * Returns how many entries the replica's applied index is behind the highest commit index in its broker group.
          */
         public long lag(DescribeReplicaResponse own) {
-            long commit = all.stream()
-                    .filter(other -> other.group().equals(each.group()))
-                    .flatMap(other -> other.own().stream())
+            long commit = ObservedReplica.answers(each.group(), all).stream()
                     .mapToLong(DescribeReplicaResponse::getCommitIndex)
                     .max()
                     .orElse(0);

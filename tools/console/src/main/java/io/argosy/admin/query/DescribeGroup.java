@@ -103,17 +103,13 @@ public record DescribeGroup(String name) implements ClusterQuery.Admin<DescribeG
             .json("otherClient", MemberConflict::getOtherClientId)
             .json("otherDetail", MemberConflict::getOtherDetail);
 
-    public record OfflineFilterRow(AbsentFilter filter, String brokerGroup) {
-        public Instant since() {
-            return Instant.ofEpochMilli(filter.getSinceMillis());
-        }
-    }
+    private record OfflineFilterRow(AbsentFilter filter, String brokerGroup) {}
 
     private static final OutputFields<OfflineFilterRow> ABSENT = new OutputFields<OfflineFilterRow>()
             .json("topic", row -> row.filter.getTopic())
             .json("expression", row -> row.filter.getExpression())
             .json("sql", row -> row.filter.getSql())
-            .json("since", OfflineFilterRow::since)
+            .json("since", row -> Instant.ofEpochMilli(row.filter.getSinceMillis()))
             .json("messages", row -> row.filter.getMessages())
             .json("more", row -> row.filter.getMore())
             .json("brokerGroup", OfflineFilterRow::brokerGroup);
@@ -206,10 +202,9 @@ public record DescribeGroup(String name) implements ClusterQuery.Admin<DescribeG
             body.set("failures", FAILURES.array(failures()));
             body.set("filters", FILTERS.array(all(DescribeGroupResponse::getFiltersList)));
             body.set("refusedFilters", REFUSED.array(all(DescribeGroupResponse::getRefusedFiltersList)));
-            body.set(
-                    "absentFilters",
-                    ABSENT.array(BrokerGroupFanOut.rows(
-                            parts, DescribeGroupResponse::getAbsentFiltersList, OfflineFilterRow::new)));
+            var absent =
+                    BrokerGroupFanOut.rows(parts, DescribeGroupResponse::getAbsentFiltersList, OfflineFilterRow::new);
+            body.set("absentFilters", ABSENT.array(absent));
             body.set("conflicts", CONFLICTS.array(conflicts()));
             body.put("broadcasting", broadcasting());
             parts.forEach(

@@ -65,7 +65,11 @@ public record ExplainMessage(String id, String group) implements ClusterQuery.Ad
         List<GroupResult<ExplainMessageResponse>> parts = new ArrayList<>();
         for (String wanted : MessageFinder.ids(id)) {
             if (parts.stream().allMatch(part -> part.answer().getMessage().isEmpty())) {
-                parts.addAll(explain(admin, each, wanted));
+                ExplainMessageRequest request = ExplainMessageRequest.newBuilder()
+                        .setMessageId(wanted)
+                        .setGroup(group)
+                        .build();
+                parts.addAll(each.ask(admin, stub -> stub.explainMessage(request)));
             }
         }
         if (!group.isEmpty() && parts.stream().allMatch(part -> lacksGroup(part.answer()))) {
@@ -77,15 +81,6 @@ public record ExplainMessage(String id, String group) implements ClusterQuery.Ad
                 .map(part -> new Result(part.group().name(), part.answer()))
                 .findFirst()
                 .orElseThrow(() -> MessageFinder.missing(id.strip(), !partial));
-    }
-
-    private List<GroupResult<ExplainMessageResponse>> explain(
-            AdminClient admin, BrokerGroupFanOut each, String wanted) {
-        ExplainMessageRequest request = ExplainMessageRequest.newBuilder()
-                .setMessageId(wanted)
-                .setGroup(group)
-                .build();
-        return each.ask(admin, stub -> stub.explainMessage(request));
     }
 
     /**

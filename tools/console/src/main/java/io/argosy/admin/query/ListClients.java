@@ -155,10 +155,8 @@ public record ListClients(String group) implements ClusterQuery.Admin<ListResult
         for (Row row : rows) {
             if (!row.isConnected()) {
                 String id = row.client.getClientId();
-                left.putIfAbsent(
-                        id,
-                        new GroupMeasurements.DisconnectedConsumer(
-                                id, row.time(row.client.getLeftMillis()), !row.closedNormally()));
+                Instant at = row.time(row.client.getLeftMillis());
+                left.putIfAbsent(id, new GroupMeasurements.DisconnectedConsumer(id, at, !row.closedNormally()));
             }
         }
         return List.copyOf(left.values());

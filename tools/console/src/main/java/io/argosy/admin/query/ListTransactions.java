@@ -35,7 +35,7 @@ public record ListTransactions(boolean parked, int count)
                     ColumnLayout.PLAIN.at(3).leftOut(1))
             .json("keys", row -> row.open.getKeysList())
             .json("ageMillis", row -> row.open.getAgeMillis())
-            .column("AGE", row -> seconds(row.open.getAgeMillis() / 1000))
+            .column("AGE", row -> Durations.format(Duration.ofSeconds(row.open.getAgeMillis() / 1000)))
             .both("STATE", "state", row -> row.open.getParked() ? "parked" : "open")
             .both("ASKED", "checks", row -> row.ofLeader(row.open.getChecks()), UNKNOWN.leftOut(2))
             .json("nextCheckMillis", row -> row.ofLeader(row.open.getNextCheckMillis()))
@@ -46,11 +46,7 @@ public record ListTransactions(boolean parked, int count)
         if (millis == 1) {
             return "awaiting producer"; // The check is due, and no producer of the topic has received it.
         }
-        return millis == 0 ? "never" : "in " + seconds(1 + millis / 1000);
-    }
-
-    private static String seconds(long seconds) {
-        return Durations.format(Duration.ofSeconds(seconds));
+        return millis == 0 ? "never" : "in " + Durations.format(Duration.ofSeconds(1 + millis / 1000));
     }
 
     @Override

@@ -1,13 +1,11 @@
 package io.argosy.admin.query;
 
 import io.argosy.admin.format.OutputFields;
+import io.argosy.admin.health.AggregatedGroupStats;
 import io.argosy.proto.v1.ExplainMessageResponse;
 import io.argosy.proto.v1.LifeEvent;
 import io.argosy.proto.v1.MessageFate;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
@@ -40,11 +38,9 @@ public record MessageDeliveryOutcome(
 
     /** Returns the outcomes, ordered by consumer group and topic. */
     public static List<MessageDeliveryOutcome> of(ExplainMessageResponse life) {
-        Map<List<String>, List<MessageFate>> byReader = new LinkedHashMap<>();
-        for (MessageFate fate : life.getFatesList()) {
-            byReader.computeIfAbsent(List.of(fate.getGroup(), fate.getPlace().getTopic()), first -> new ArrayList<>())
-                    .add(fate);
-        }
+        var byReader = AggregatedGroupStats.groupBy(
+                life.getFatesList(),
+                fate -> List.of(fate.getGroup(), fate.getPlace().getTopic()));
         return byReader.values().stream()
                 .map(fates -> of(fates, life.getEventsList()))
                 .toList();
@@ -71,12 +67,11 @@ public record MessageDeliveryOutcome(
                 .map(LifeEvent::getFailure)
                 .orElse("");
         // After an offset rewind, only the events show the earlier acknowledgement.
+        String topic = fate.getPlace().getTopic();
         boolean done = states.contains(DONE)
                 || steps.stream()
                         .anyMatch(step -> step.getWhat().equals("ACKNOWLEDGED")
-                                && step.getPlace()
-                                        .getTopic()
-                                        .equals(fate.getPlace().getTopic()));
+                                && step.getPlace().getTopic().equals(topic));
         boolean isOpen = fate.getState().equals(IN_WORK) || fate.getState().equals(COMES_AGAIN);
         return new MessageDeliveryOutcome(
                 fate,
