@@ -62,15 +62,24 @@ public final class WebConsoleServer implements AutoCloseable {
 
     private WebConsoleServer(
             HttpServer http,
-            ClusterPoller watcher,
-            AccessTokenAuthenticator door,
-            BackgroundChangeRunner jobs,
-            ConsoleAuthenticator auth) {
-        this.jobs = jobs;
+            ConsoleBackend backend,
+            ConsoleBackend.UserBackendFactory users,
+            InstantSource clock,
+            RandomGenerator random) {
         this.http = http;
-        this.watcher = watcher;
-        this.door = door;
-        this.auth = auth;
+        this.watcher = new ClusterPoller(backend.reader(), clock, PAUSE);
+        this.door = new AccessTokenAuthenticator(random);
+        this.jobs = new BackgroundChangeRunner(CHANGE_MAX);
+        this.auth = new ConsoleAuthenticator(
+                watcher::requiresLogin,
+                door,
+                new ConsoleApiHandler(watcher, watcher::snapshot, backend, "", jobs, clock),
+                new LoginSessionStore(clock, random, http.getAddress().getPort()),
+                users,
+                (user, own) -> {
+                    var visible = new UserSnapshotFilter(watcher, own.reader(), System::nanoTime);
+                    return new ConsoleApiHandler(watcher, visible, own, user, jobs, clock);
+                });
     }
 
     /**
@@ -87,22 +96,9 @@ public final class WebConsoleServer implements AutoCloseable {
             ConsoleBackend.UserBackendFactory users,
             InstantSource clock,
             RandomGenerator random) {
-        ClusterPoller watcher = new ClusterPoller(backend.reader(), clock, PAUSE);
-        AccessTokenAuthenticator door = new AccessTokenAuthenticator(random);
-        BackgroundChangeRunner jobs = new BackgroundChangeRunner(CHANGE_MAX);
-        ConsoleAuthenticator entrance = new ConsoleAuthenticator(
-                watcher::requiresLogin,
-                door,
-                new ConsoleApiHandler(watcher, watcher::snapshot, backend, "", jobs, clock),
-                new LoginSessionStore(clock, random, http.getAddress().getPort()),
-                users,
-                (user, own) -> {
-                    var visible = new UserSnapshotFilter(watcher, own.reader(), System::nanoTime);
-                    return new ConsoleApiHandler(watcher, visible, own, user, jobs, clock);
-                });
-        WebConsoleServer console = new WebConsoleServer(http, watcher, door, jobs, entrance);
+        WebConsoleServer console = new WebConsoleServer(http, backend, users, clock, random);
         http.createContext("/", console::serve);
-        watcher.start();
+        console.watcher.start();
         http.start();
         return console;
     }

@@ -60,14 +60,13 @@ public record GroupMeasurements(
         List<TopicRates> speeds = new ArrayList<>();
         now.counters().forEach((key, last) -> {
             AggregatedGroupStats.MessageCounts first = before.counters().get(key);
-            speeds.add(
-                    first == null || seconds <= 0
-                            ? new TopicRates(last.topic(), OptionalDouble.empty(), OptionalDouble.empty(), 0)
-                            : new TopicRates(
-                                    last.topic(),
-                                    OptionalDouble.of(Math.max(0, last.taken() - first.taken()) / seconds),
-                                    OptionalDouble.of(Math.max(0, last.arrived() - first.arrived()) / seconds),
-                                    seconds));
+            if (first == null || seconds <= 0) {
+                speeds.add(new TopicRates(last.topic(), OptionalDouble.empty(), OptionalDouble.empty(), 0));
+            } else {
+                var taking = OptionalDouble.of(Math.max(0, last.taken() - first.taken()) / seconds);
+                var arriving = OptionalDouble.of(Math.max(0, last.arrived() - first.arrived()) / seconds);
+                speeds.add(new TopicRates(last.topic(), taking, arriving, seconds));
+            }
         });
         return of(name, now).measured(speeds);
     }
