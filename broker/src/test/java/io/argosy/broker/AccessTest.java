@@ -1,9 +1,10 @@
 package io.argosy.broker;
 
+import static io.argosy.broker.BrokerFixtures.ALLOW_ALL;
+import static io.argosy.broker.BrokerFixtures.anonymousContext;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.MessageLite;
-import io.argosy.broker.api.CallContext;
 import io.argosy.broker.leader.LeaderLayer;
 import io.argosy.broker.leader.core.ResourceAuthorizer;
 import io.argosy.broker.protocol.rocketmq.LeaderMethodTable;
@@ -61,8 +62,7 @@ class AccessTest {
         known.addAll(ClientRequests.CLASSIC_OF_TOPICS.keySet());
         known.addAll(ClientRequests.OF_GROUPS.keySet());
 
-        assertThat(LeaderMethodTable.of(leading(ResourceAuthorizer.OPEN)).keySet())
-                .isEqualTo(known);
+        assertThat(LeaderMethodTable.of(leading(ALLOW_ALL)).keySet()).isEqualTo(known);
     }
 
     private static ResourceAuthorizer allBut(Resource refused) {
@@ -75,7 +75,7 @@ class AccessTest {
                 .orElseThrow()
                 .handler()
                 .handle(
-                        new CallContext("c", "JAVA", "5", "", "grpc-java", Long.MAX_VALUE),
+                        anonymousContext("c", "JAVA", "5", "", "grpc-java", Long.MAX_VALUE),
                         request.toByteString(),
                         answer);
         Status status = answer.response().orElseThrow().getStatus();

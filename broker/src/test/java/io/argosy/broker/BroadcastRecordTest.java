@@ -1,10 +1,10 @@
 package io.argosy.broker;
 
+import static io.argosy.broker.BrokerFixtures.ALLOW_ALL;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.api.CallContext;
-import io.argosy.broker.leader.core.ResourceAuthorizer;
 import io.argosy.broker.protocol.rocketmq.LeaderMethodTable;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.ConfigureConsumerGroup;
@@ -37,7 +37,7 @@ class BroadcastRecordTest {
 
     @BeforeEach
     void start(@TempDir Path folder) throws IOException {
-        leader = new LoneLeader(ResourceAuthorizer.OPEN, folder, nowNanos::get);
+        leader = new LoneLeader(ALLOW_ALL, folder, nowNanos::get);
         long term = leader.raft().status().term();
         leader.leading().leadership().roleChanged(new RoleChange(RaftRole.LEADER, term, Optional.empty()));
         // The replica serves once it has applied an entry of its term.

@@ -1,5 +1,6 @@
 package io.argosy.broker;
 
+import static io.argosy.broker.BrokerFixtures.retentionSettings;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.awaitility.Awaitility.await;
 
@@ -10,7 +11,6 @@ import io.argosy.broker.state.command.ConsumerGroupSettings;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.FullLogPolicy;
 import io.argosy.broker.state.command.RaiseFeatureLevel;
-import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.client.ArgosyClient;
@@ -69,7 +69,7 @@ final class GoldenFeatures {
             writer.commit(new CreateTopic(GoldenWriter.now(), topic, 1, GoldenWriter.FOR_EVER));
         }
         writer.commit(new ConfigureTopic(
-                GoldenWriter.now(), "bills", new TopicSettings(Optional.of(FullLogPolicy.REFUSE), Optional.empty())));
+                GoldenWriter.now(), "bills", retentionSettings(Optional.of(FullLogPolicy.REFUSE), Optional.empty())));
         writer.commit(new ConfigureConsumerGroup(
                 GoldenWriter.now(),
                 "strict",
@@ -278,6 +278,6 @@ final class GoldenFeatures {
         writer.commit(new ConfigureTopic(
                 GoldenWriter.now(),
                 "%DLQ%strict",
-                new TopicSettings(Optional.empty(), Optional.of(GoldenWriter.FOR_EVER))));
+                retentionSettings(Optional.empty(), Optional.of(GoldenWriter.FOR_EVER))));
     }
 }

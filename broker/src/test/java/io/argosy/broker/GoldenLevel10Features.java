@@ -177,7 +177,8 @@ final class GoldenLevel10Features {
                 .toByteString();
         writer.commit(new CopyPendingToStore(
                 GoldenWriter.now(),
-                List.of(new CopyPendingToStore.Message(ticket, 0, message.asReadOnlyByteBuffer()))));
+                List.of(new CopyPendingToStore.Message(ticket, 0, message.asReadOnlyByteBuffer())),
+                List.of()));
     }
 
     private void spreadAndShortenRetention() {

@@ -1,10 +1,12 @@
 package io.argosy.broker;
 
+import static io.argosy.broker.BrokerFixtures.ALLOW_ALL;
+import static io.argosy.broker.BrokerFixtures.OPEN_GATE;
+
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.leader.core.CommandProposer;
-import io.argosy.broker.leader.core.ResourceAuthorizer;
 import io.argosy.broker.leader.core.TopicAccessChecker;
 import io.argosy.broker.leader.publish.CompactBatchPublisher;
 import io.argosy.broker.leader.publish.MessagePublisher;
@@ -76,7 +78,7 @@ public final class LeaderUnderTest {
     /** Set before the first message. */
     public AutoCreate autoCreate = AutoCreate.DEFAULT;
 
-    public WriteGate gate = WriteGate.OPEN;
+    public WriteGate gate = OPEN_GATE;
     private Optional<SendHandler> call = Optional.empty();
     public String language = "JAVA";
     public String userAgent = "grpc-java-netty/1.0";
@@ -265,7 +267,7 @@ public final class LeaderUnderTest {
         return new PublishTopicResolver(
                 proposals,
                 topics,
-                new TopicAccessChecker(topics, ResourceAuthorizer.OPEN),
+                new TopicAccessChecker(topics, ALLOW_ALL),
                 autoCreate,
                 CreateTopic.RETENTION_DEFAULT,
                 RemoteTopicLocator.NONE,

@@ -22,17 +22,6 @@ public record CallContext(
         long waitedNanos)
         implements Caller {
 
-    /** Creates the context of an unauthenticated request that has just arrived. */
-    public CallContext(
-            String clientId,
-            String language,
-            String clientVersion,
-            String namespace,
-            String userAgent,
-            long deadlineNanos) {
-        this(clientId, AuthenticationResult.NONE, "", language, clientVersion, namespace, userAgent, deadlineNanos, 0);
-    }
-
     /** Returns whether both contexts describe the same caller, ignoring the deadline and the waiting time. */
     public boolean hasCallerOf(CallContext other) {
         return clientId.equals(other.clientId)

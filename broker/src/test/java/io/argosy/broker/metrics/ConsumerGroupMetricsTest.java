@@ -1,5 +1,6 @@
 package io.argosy.broker.metrics;
 
+import static io.argosy.broker.BrokerFixtures.topicView;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.leader.retention.UnreadDeletionMonitor.Loss;
@@ -7,7 +8,6 @@ import io.argosy.broker.state.command.ConsumerGroupSettings;
 import io.argosy.broker.state.command.ConsumerGroupSettings.Pause;
 import io.argosy.broker.state.command.RetainedFilter;
 import io.argosy.broker.state.group.ConsumerGroupViews;
-import io.argosy.broker.state.topic.TopicView;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
 import java.time.Instant;
@@ -69,7 +69,7 @@ final class ConsumerGroupMetricsTest {
                     },
                     topic -> "orders",
                     (topic, queue, offset) -> OptionalLong.of(1_000),
-                    () -> List.of(new Loss("zzz", new TopicView("orders", 1, 1, Duration.ofHours(1)), 9)),
+                    () -> List.of(new Loss("zzz", topicView("orders", 1, 1, Duration.ofHours(1)), 9)),
                     group -> letters.getOrDefault(group, 0L),
                     () -> Set.of("new"),
                     (group, topicId) -> group.equals("down"),

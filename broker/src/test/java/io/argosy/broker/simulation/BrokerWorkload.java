@@ -367,7 +367,7 @@ final class BrokerWorkload implements Workload {
             numbers.add(known.get(random.nextInt(known.size())));
         }
         return switch (random.nextInt(8)) {
-            case 0, 1, 2 -> new StorePending(operation, untils(operation, count, random), batch.build()).encode();
+            case 0, 1, 2 -> new StorePending(operation, untils(operation, count, random), batch.build(), "").encode();
             case 3, 4 ->
                 new ConditionalEnqueue(operation, new ConditionalEnqueue.PendingDue(numbers), batch.build()).encode();
             case 5 -> new ExpirePendingOutcomes(operation, numbers).encode();
@@ -377,7 +377,8 @@ final class BrokerWorkload implements Workload {
                                 numbers.stream()
                                         .map(ticket ->
                                                 new CopyPendingToStore.Message(ticket, 1, ByteBuffer.allocate(8)))
-                                        .toList())
+                                        .toList(),
+                                List.of())
                         .encode();
             default -> {
                 int topicId = waiting.find(numbers.get(0))

@@ -1,5 +1,6 @@
 package io.argosy.broker.state;
 
+import static io.argosy.broker.BrokerFixtures.retentionSettings;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -143,7 +144,7 @@ final class UndoTest {
     }
 
     private List<Long> hold(int count, EnqueueCondition until) {
-        long index = leader.commit(new StorePending(NOW, Collections.nCopies(count, until), batch(ORDERS, count)));
+        long index = leader.commit(new StorePending(NOW, Collections.nCopies(count, until), batch(ORDERS, count), ""));
         return IntStream.range(0, count)
                 .mapToObj(i -> PendingMessage.ticket(index, i))
                 .toList();
@@ -509,7 +510,7 @@ final class UndoTest {
 
     private void keepFor(Duration retention, long afterMinutes) {
         long now = NOW + afterMinutes * MINUTE;
-        TopicSettings settings = new TopicSettings(Optional.empty(), Optional.of(retention));
+        TopicSettings settings = retentionSettings(Optional.empty(), Optional.of(retention));
         leader.commit(new ConfigureTopic(
                 now, "orders", settings.changedAt(now).withGrace(RetentionGracePeriod.forAnHour(now))));
     }
@@ -558,7 +559,7 @@ final class UndoTest {
         keepFor(Duration.ofHours(1), 600);
 
         leader.commit(new ConfigureTopic(
-                NOW + 601 * MINUTE, "orders", new TopicSettings(Optional.empty(), Optional.of(Duration.ofHours(1)))));
+                NOW + 601 * MINUTE, "orders", retentionSettings(Optional.empty(), Optional.of(Duration.ofHours(1)))));
 
         assertThat(messagesAfterTrim(602)).isZero();
     }

@@ -1,5 +1,7 @@
 package io.argosy.namesrv.route;
 
+import io.argosy.namesrv.route.RegistrationResult.Accepted;
+import io.argosy.namesrv.route.RegistrationResult.FullStateRequired;
 import io.argosy.namesrv.route.RegistrationResult.Rejected;
 import io.argosy.proto.v1.GroupRetries;
 import io.argosy.proto.v1.SeparateNamespaces;
@@ -46,11 +48,6 @@ public final class RouteTable {
     private long sessions;
     private volatile Namespaces namespaces = Namespaces.NONE;
     private volatile boolean accessOn;
-
-    /** Creates a table for a name server at which no broker group can have registered before. */
-    public RouteTable(Duration expiry) {
-        this(expiry, OptionalLong.empty());
-    }
 
     /**
      * Creates an empty table.
@@ -113,7 +110,7 @@ public final class RouteTable {
                         replicaId,
                         state.fence().term(),
                         state.topics().size());
-                return new RegistrationResult.Accepted();
+                return new Accepted();
             }
         }
 
@@ -150,24 +147,14 @@ public final class RouteTable {
         /** Applies a topic delta and updates the term and leader. */
         public RegistrationResult delta(GroupFencingToken newer, TopicChanges changes, long nowNanos) {
             synchronized (RouteTable.this) {
-                return update(
-                        newer,
-                        nowNanos,
-                        group -> group.change(changes)
-                                ? new RegistrationResult.Accepted()
-                                : new RegistrationResult.FullStateRequired());
+                return update(newer, nowNanos, group -> acceptedIf(group.change(changes)));
             }
         }
 
         /** Records a heartbeat and updates the term and leader. */
         public RegistrationResult heartbeat(GroupFencingToken newer, long topicsVersion, long nowNanos) {
             synchronized (RouteTable.this) {
-                return update(
-                        newer,
-                        nowNanos,
-                        group -> group.knowsTopicsUpTo(topicsVersion)
-                                ? new RegistrationResult.Accepted()
-                                : new RegistrationResult.FullStateRequired());
+                return update(newer, nowNanos, group -> acceptedIf(group.knowsTopicsUpTo(topicsVersion)));
             }
         }
 
@@ -183,10 +170,14 @@ public final class RouteTable {
             }
         }
 
+        private static RegistrationResult acceptedIf(boolean upToDate) {
+            return upToDate ? new Accepted() : new FullStateRequired();
+        }
+
         private RegistrationResult update(
                 GroupFencingToken newer, long nowNanos, Function<BrokerGroupRouteState, RegistrationResult> change) {
             if (registration.isEmpty()) {
-                return new RegistrationResult.FullStateRequired();
+                return new FullStateRequired();
             }
             Optional<RegistrationResult> refusal = refusal(registration.get().summary(newer), nowNanos);
             if (refusal.isPresent()) {
@@ -196,7 +187,7 @@ public final class RouteTable {
             if (group == null
                     || !group.sameIncarnation(newer)
                     || !group.recordHeartbeat(number, replicaId, newer, nowNanos)) {
-                return new RegistrationResult.FullStateRequired();
+                return new FullStateRequired();
             }
             fence = Optional.of(newer);
             owners.recordHeartbeat(newer.groupName(), nowNanos);

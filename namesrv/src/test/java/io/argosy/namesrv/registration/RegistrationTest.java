@@ -29,6 +29,7 @@ import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.util.OptionalLong;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -48,7 +49,7 @@ final class RegistrationTest {
             .setLeaderId(1)
             .build();
 
-    private final RouteTable table = new RouteTable(Duration.ofMinutes(2));
+    private final RouteTable table = new RouteTable(Duration.ofMinutes(2), OptionalLong.empty());
     private Server server;
     private ManagedChannel channel;
 

@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
@@ -27,7 +28,7 @@ final class RouteTableTest {
     private static final UUID GROUP = new UUID(1, 1);
     private static final UUID RECREATED = new UUID(2, 2);
 
-    private final RouteTable table = new RouteTable(Duration.ofMinutes(2));
+    private final RouteTable table = new RouteTable(Duration.ofMinutes(2), OptionalLong.empty());
     private long nowNanos = TimeUnit.DAYS.toNanos(-1); // a monotonic clock may well be negative
 
     @Test

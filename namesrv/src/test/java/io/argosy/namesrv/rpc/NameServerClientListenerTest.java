@@ -44,6 +44,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -54,7 +55,7 @@ import org.junit.jupiter.api.Test;
 
 final class NameServerClientListenerTest {
 
-    private final RouteTable table = new RouteTable(Duration.ofMinutes(2));
+    private final RouteTable table = new RouteTable(Duration.ofMinutes(2), OptionalLong.empty());
     private NameServerClientListener plane;
     private ManagedChannel channel;
     private Channel client;

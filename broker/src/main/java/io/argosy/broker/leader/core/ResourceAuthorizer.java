@@ -1,8 +1,9 @@
 package io.argosy.broker.leader.core;
 
+import static io.argosy.broker.api.ErrorCode.FORBIDDEN;
+
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.Caller;
-import io.argosy.broker.api.ErrorCode;
 import io.argosy.wire.access.AccessPermission;
 import io.argosy.wire.access.AccessPermission.Action;
 import io.argosy.wire.access.AccessPermission.Resource;
@@ -16,9 +17,6 @@ import java.util.function.Supplier;
  */
 @FunctionalInterface
 public interface ResourceAuthorizer {
-
-    /** Allows every client to do everything. */
-    ResourceAuthorizer OPEN = (caller, action, resource, name) -> true;
 
     boolean allows(Caller caller, Action action, Resource resource, String name);
 
@@ -41,7 +39,6 @@ public interface ResourceAuthorizer {
 
     /** Returns the error for a client that lacks a permission. */
     default BrokerError denial(Caller caller, AccessPermission missing) {
-        return new BrokerError(
-                ErrorCode.FORBIDDEN, "client " + caller.clientId() + " lacks the permission to " + missing);
+        return new BrokerError(FORBIDDEN, "client " + caller.clientId() + " lacks the permission to " + missing);
     }
 }

@@ -10,8 +10,6 @@ import java.util.Optional;
 @FunctionalInterface
 public interface WriteGate {
 
-    WriteGate OPEN = Optional::empty;
-
     /** Returns the error text for clients if all topics reject messages; otherwise empty. */
     Optional<String> closed();
 

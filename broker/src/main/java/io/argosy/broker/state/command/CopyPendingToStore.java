@@ -32,10 +32,6 @@ public record CopyPendingToStore(long timestampMillis, List<Message> messages, L
         batches = List.copyOf(batches);
     }
 
-    public CopyPendingToStore(long timestampMillis, List<Message> messages) {
-        this(timestampMillis, messages, List.of());
-    }
-
     /** Returns the number of messages, including those in the batches. */
     public int count() {
         return messages.size()

@@ -26,11 +26,6 @@ public record StorePending(long timestampMillis, List<EnqueueCondition> conditio
         }
     }
 
-    /** Creates the command for messages whose sender is unknown. */
-    public StorePending(long timestampMillis, List<EnqueueCondition> conditions, PublishBatch messages) {
-        this(timestampMillis, conditions, messages, "");
-    }
-
     @Override
     public Kind kind() {
         return Kind.HOLD;

@@ -85,11 +85,6 @@ public record TopicSettings(
         this(whenFull, retention, type, permission, queueCount, groupQueues, 0);
     }
 
-    /** Creates settings with only the values that feature level 2 supports. */
-    public TopicSettings(Optional<FullLogPolicy> whenFull, Optional<Duration> retention) {
-        this(whenFull, retention, Optional.empty(), Optional.empty(), OptionalInt.empty(), OptionalInt.empty());
-    }
-
     /** Returns whether these settings contain only values that feature level 2 supports. */
     public boolean isOfLevel2() {
         return type.isEmpty()

@@ -36,26 +36,6 @@ public record TopicView(
         RetentionGracePeriod oldRetention,
         long deletedUntilMillis) {
 
-    /** Creates the view of a topic with default settings. */
-    public TopicView(String name, int topicId, int queueCount, Duration retention) {
-        this(name, topicId, queueCount, retention, FullLogPolicy.DELETE_OLDEST);
-    }
-
-    public TopicView(String name, int topicId, int queueCount, Duration retention, FullLogPolicy whenFull) {
-        this(
-                name,
-                topicId,
-                queueCount,
-                retention,
-                whenFull,
-                TopicType.NORMAL,
-                TopicPermission.READ_WRITE,
-                0,
-                0,
-                RetentionGracePeriod.NONE,
-                0);
-    }
-
     /** Returns the settings that are synchronized between all broker groups that host the topic. */
     public TopicSettings shared() {
         return new TopicSettings(

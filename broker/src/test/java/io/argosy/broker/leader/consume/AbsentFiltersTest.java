@@ -1,5 +1,6 @@
 package io.argosy.broker.leader.consume;
 
+import static io.argosy.broker.BrokerFixtures.topicView;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -179,7 +180,7 @@ class AbsentFiltersTest extends ConsumersOfAGroup {
     @Test
     void listsCountAFilterAsAbsentOnlyOnceItIsKnownWhatConsumersHave() {
         createTopic(TopicType.NORMAL);
-        TopicView orders = new TopicView("orders", 1, 1, Duration.ofDays(3));
+        TopicView orders = topicView("orders", 1, 1, Duration.ofDays(3));
         filters = tags("a", "b");
         send("b1", "b", "");
         acknowledge(received("cb", "b").messages().get(0));

@@ -1,5 +1,6 @@
 package io.argosy.broker.leader.consume;
 
+import static io.argosy.broker.BrokerFixtures.anonymousContext;
 import static io.argosy.broker.leader.consume.ConsumingFixture.push;
 import static io.argosy.broker.leader.consume.ConsumingFixture.receive;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -358,7 +359,7 @@ class ConsumeServiceTest {
     @Test
     void anEmptyAnswerLeavesBeforeTheDeadline() {
         Sink sink = new Sink();
-        CallContext context = new CallContext("c1", "GO", "5.1", "", "grpc-go", f.loop.nanoTime() + 3_000_000_000L);
+        CallContext context = anonymousContext("c1", "GO", "5.1", "", "grpc-go", f.loop.nanoTime() + 3_000_000_000L);
         GrpcCalls.receiveMessage(f.consuming)
                 .handle(context, receive("g").clearLongPollingTimeout().build().toByteString(), sink);
         f.pass(2_499);

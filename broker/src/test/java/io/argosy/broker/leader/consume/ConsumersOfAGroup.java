@@ -1,5 +1,8 @@
 package io.argosy.broker.leader.consume;
 
+import static io.argosy.broker.BrokerFixtures.ALLOW_ALL;
+import static io.argosy.broker.BrokerFixtures.anonymousContext;
+
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Duration;
 import io.argosy.broker.LeaderUnderTest;
@@ -7,7 +10,6 @@ import io.argosy.broker.api.CallContext;
 import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
 import io.argosy.broker.leader.core.LeaderMemoryBudget;
 import io.argosy.broker.leader.core.Leadership;
-import io.argosy.broker.leader.core.ResourceAuthorizer;
 import io.argosy.broker.leader.core.TopicAccessChecker;
 import io.argosy.broker.leader.leases.ConsumeConfig;
 import io.argosy.broker.leader.leases.ManualLoop;
@@ -80,7 +82,7 @@ abstract class ConsumersOfAGroup implements Leadership, ClientLiveness {
                         leader.proposals,
                         this,
                         leader.topics,
-                        new TopicAccessChecker(leader.topics, ResourceAuthorizer.OPEN),
+                        new TopicAccessChecker(leader.topics, ALLOW_ALL),
                         leader.progress,
                         this,
                         "127.0.0.1",
@@ -165,7 +167,7 @@ abstract class ConsumersOfAGroup implements Leadership, ClientLiveness {
     }
 
     CallContext client(String id, String agent) {
-        return new CallContext(id, "JAVA", "5.2.0", "", agent, loop.nanoTime() + 30_000_000_000L);
+        return anonymousContext(id, "JAVA", "5.2.0", "", agent, loop.nanoTime() + 30_000_000_000L);
     }
 
     Sink receive(boolean push) {

@@ -1,5 +1,7 @@
 package io.argosy.broker.leader.consume;
 
+import static io.argosy.broker.BrokerFixtures.anonymousContext;
+import static io.argosy.broker.BrokerFixtures.topicView;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -280,7 +282,7 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
     // ---- requests ----
 
     CallContext client(String id) {
-        return new CallContext(id, "JAVA", "5.2.0", "", "grpc-java", loop.nanoTime() + 30_000_000_000L);
+        return anonymousContext(id, "JAVA", "5.2.0", "", "grpc-java", loop.nanoTime() + 30_000_000_000L);
     }
 
     static ReceiveMessageRequest.Builder receive(String group) {
@@ -561,7 +563,7 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
     @Override
     public Optional<TopicView> topic(int topicId) {
         return topicExists && topicId == currentTopicId
-                ? Optional.of(new TopicView("topic", currentTopicId, queueCount, java.time.Duration.ofDays(3)))
+                ? Optional.of(topicView("topic", currentTopicId, queueCount, java.time.Duration.ofDays(3)))
                 : Optional.empty();
     }
 

@@ -1,5 +1,8 @@
 package io.argosy.broker.leader.consume;
 
+import static io.argosy.broker.BrokerFixtures.ALLOW_ALL;
+import static io.argosy.broker.BrokerFixtures.OPEN_GATE;
+import static io.argosy.broker.BrokerFixtures.anonymousContext;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -10,12 +13,10 @@ import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
 import io.argosy.broker.leader.core.CommandProposer;
 import io.argosy.broker.leader.core.LeaderMemoryBudget;
 import io.argosy.broker.leader.core.Leadership;
-import io.argosy.broker.leader.core.ResourceAuthorizer;
 import io.argosy.broker.leader.core.TopicAccessChecker;
 import io.argosy.broker.leader.leases.ConsumeConfig;
 import io.argosy.broker.leader.leases.ConsumeLoopThread;
 import io.argosy.broker.leader.publish.AtomicSendPublisher;
-import io.argosy.broker.leader.publish.WriteGate;
 import io.argosy.broker.leader.session.ClientLiveness;
 import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.protocol.rocketmq.ProducerRpcMethods;
@@ -186,7 +187,7 @@ class ConsumingOnTheStateMachineTest {
                             new CommandProposer(raft, state.machine()::result),
                             this,
                             state.topics(),
-                            new TopicAccessChecker(state.topics(), ResourceAuthorizer.OPEN),
+                            new TopicAccessChecker(state.topics(), ALLOW_ALL),
                             applied,
                             this,
                             "127.0.0.1",
@@ -268,7 +269,7 @@ class ConsumingOnTheStateMachineTest {
                             proposals,
                             state.topics(),
                             TopicCatalog.AutoCreate.DEFAULT,
-                            WriteGate.OPEN,
+                            OPEN_GATE,
                             InstantSource.system()),
                     state.features(),
                     consuming.inputs(),
@@ -301,7 +302,7 @@ class ConsumingOnTheStateMachineTest {
         }
 
         private CallContext context() {
-            return new CallContext("c", "JAVA", "5.2.0", "", "grpc", System.nanoTime() + 20_000_000_000L);
+            return anonymousContext("c", "JAVA", "5.2.0", "", "grpc", System.nanoTime() + 20_000_000_000L);
         }
 
         @Override

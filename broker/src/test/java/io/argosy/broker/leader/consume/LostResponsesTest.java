@@ -1,5 +1,6 @@
 package io.argosy.broker.leader.consume;
 
+import static io.argosy.broker.BrokerFixtures.anonymousContext;
 import static io.argosy.broker.leader.consume.ConsumingFixture.push;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -239,7 +240,7 @@ class LostResponsesTest {
     }
 
     private CallContext ours() {
-        return new CallContext(
+        return anonymousContext(
                 "c1", "JAVA", "0.1", "", "argosy-client/0.1 grpc-java", f.loop.nanoTime() + 30_000_000_000L);
     }
 

@@ -1,11 +1,12 @@
 package io.argosy.broker.leader.core;
 
+import static io.argosy.broker.BrokerFixtures.ALLOW_ALL;
+import static io.argosy.broker.BrokerFixtures.anonymousContext;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.argosy.broker.LeaderUnderTest;
 import io.argosy.broker.api.BrokerError;
-import io.argosy.broker.api.CallContext;
 import io.argosy.broker.api.Caller;
 import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.leader.core.TopicAccessChecker.Use;
@@ -21,10 +22,10 @@ import org.junit.jupiter.api.Test;
 
 class TopicAccessCheckerTest {
 
-    private static final Caller CALLER = new CallContext("c", "JAVA", "5", "", "grpc-java", 0);
+    private static final Caller CALLER = anonymousContext("c", "JAVA", "5", "", "grpc-java", 0);
 
     private final LeaderUnderTest leader = new LeaderUnderTest(new InMemoryStateStore());
-    private final TopicAccessChecker uses = new TopicAccessChecker(leader.topics, ResourceAuthorizer.OPEN);
+    private final TopicAccessChecker uses = new TopicAccessChecker(leader.topics, ALLOW_ALL);
 
     @BeforeEach
     void create() {

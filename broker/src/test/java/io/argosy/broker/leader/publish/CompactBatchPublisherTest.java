@@ -1,5 +1,6 @@
 package io.argosy.broker.leader.publish;
 
+import static io.argosy.broker.BrokerFixtures.anonymousContext;
 import static io.argosy.broker.leader.publish.CompactBatches.batch;
 import static io.argosy.broker.leader.publish.CompactBatches.tagged;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -9,7 +10,6 @@ import com.google.protobuf.Timestamp;
 import io.argosy.broker.BatchWrites;
 import io.argosy.broker.LeaderUnderTest;
 import io.argosy.broker.api.BrokerError;
-import io.argosy.broker.api.CallContext;
 import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.leader.core.CommandProposer.Outcome;
 import io.argosy.broker.state.command.Command;
@@ -54,7 +54,7 @@ class CompactBatchPublisherTest {
     private static Outcome<Long> publish(LeaderUnderTest leader, byte[] batch) {
         List<Outcome<Long>> results = new ArrayList<>();
         BatchWrites.publish(
-                leader.publishCompact(), new CallContext("c", "", "", "", "", 0), "orders", batch, results::add);
+                leader.publishCompact(), anonymousContext("c", "", "", "", "", 0), "orders", batch, results::add);
         assertThat(results).hasSize(1);
         return results.get(0);
     }
@@ -265,7 +265,7 @@ class CompactBatchPublisherTest {
         ByteBuffer delete = new DeleteTopic(2, "orders").encode();
         leader.raft.propose(delete, LogEntry.crcOf(delete), result -> {});
         BatchWrites.publish(
-                leader.publishCompact(), new CallContext("c", "", "", "", "", 0), "orders", batch, results::add);
+                leader.publishCompact(), anonymousContext("c", "", "", "", "", 0), "orders", batch, results::add);
 
         leader.raft.release();
 

@@ -1,12 +1,12 @@
 package io.argosy.broker.leader.publish;
 
+import static io.argosy.broker.BrokerFixtures.anonymousContext;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.argosy.broker.BatchWrites;
 import io.argosy.broker.LeaderUnderTest;
-import io.argosy.broker.api.CallContext;
 import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.leader.core.CommandProposer.Outcome;
 import io.argosy.broker.state.command.ConfigureTopic;
@@ -177,7 +177,7 @@ final class GroupsInBatchesTest {
     private Outcome<Long> publish(byte[] batch) {
         List<Outcome<Long>> results = new ArrayList<>();
         BatchWrites.publish(
-                leader.publishCompact(), new CallContext("c", "", "", "", "", 0), "steps", batch, results::add);
+                leader.publishCompact(), anonymousContext("c", "", "", "", "", 0), "steps", batch, results::add);
         return results.get(0);
     }
 

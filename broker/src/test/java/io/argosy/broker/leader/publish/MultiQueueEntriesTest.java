@@ -1,5 +1,6 @@
 package io.argosy.broker.leader.publish;
 
+import static io.argosy.broker.BrokerFixtures.anonymousContext;
 import static io.argosy.broker.leader.publish.CompactBatches.batch;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -7,7 +8,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.argosy.broker.BatchWrites;
 import io.argosy.broker.LeaderUnderTest;
 import io.argosy.broker.api.BatchPublisher;
-import io.argosy.broker.api.CallContext;
 import io.argosy.broker.leader.core.CommandProposer.Outcome;
 import io.argosy.broker.leader.timer.DelayedMessagePolicy;
 import io.argosy.broker.state.command.Command;
@@ -70,7 +70,8 @@ class MultiQueueEntriesTest {
 
     private static List<String> publish(CompactBatchPublisher target, List<byte[]> batches) {
         Map<Integer, String> results = new TreeMap<>();
-        BatchPublisher.Writer request = target.begin(new CallContext("c", "", "", "", "", 0), "orders", batches.size());
+        BatchPublisher.Writer request =
+                target.begin(anonymousContext("c", "", "", "", "", 0), "orders", batches.size());
         for (int i = 0; i < batches.size(); i++) {
             int ordinal = i;
             BatchWrites.publish(

@@ -1,11 +1,12 @@
 package io.argosy.broker.leader.publish;
 
+import static io.argosy.broker.BrokerFixtures.ALLOW_ALL;
+import static io.argosy.broker.BrokerFixtures.OPEN_GATE;
+import static io.argosy.broker.BrokerFixtures.anonymousContext;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.LeaderUnderTest;
-import io.argosy.broker.api.CallContext;
 import io.argosy.broker.api.Caller;
-import io.argosy.broker.leader.core.ResourceAuthorizer;
 import io.argosy.broker.leader.core.TopicAccessChecker;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.TopicType;
@@ -30,7 +31,7 @@ final class PublishTopicResolverTest {
         }
     };
 
-    private static final Caller CALLER = new CallContext("c", "JAVA", "5", "", "grpc-java", 0);
+    private static final Caller CALLER = anonymousContext("c", "JAVA", "5", "", "grpc-java", 0);
 
     private final LeaderUnderTest leader = new LeaderUnderTest(new InMemoryStateStore());
 
@@ -53,12 +54,12 @@ final class PublishTopicResolverTest {
         PublishTopicResolver door = new PublishTopicResolver(
                 leader.proposals,
                 leader.topics,
-                new TopicAccessChecker(leader.topics, ResourceAuthorizer.OPEN),
+                new TopicAccessChecker(leader.topics, ALLOW_ALL),
                 leader.autoCreate,
                 CreateTopic.RETENTION_DEFAULT,
                 DEAD_GROUP,
                 () -> maySpread,
-                WriteGate.OPEN,
+                OPEN_GATE,
                 leader.clock);
         door.find(
                 CALLER,

@@ -1,5 +1,7 @@
 package io.argosy.broker.leader.remoting;
 
+import static io.argosy.broker.BrokerFixtures.ALLOW_ALL;
+import static io.argosy.broker.BrokerFixtures.anonymousContext;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.InvalidProtocolBufferException;
@@ -10,7 +12,6 @@ import io.argosy.broker.LeaderUnderTest;
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.api.MessageSelector;
 import io.argosy.broker.leader.core.ManualTimers;
-import io.argosy.broker.leader.core.ResourceAuthorizer;
 import io.argosy.broker.leader.core.TopicAccessChecker;
 import io.argosy.broker.protocol.rocketmq.LeaderRpcHandler;
 import io.argosy.broker.protocol.rocketmq.RemotingRpcMethods;
@@ -52,7 +53,7 @@ final class MemberSetsTest {
     private final LeaderUnderTest leader = new LeaderUnderTest(new InMemoryStateStore());
     private final ManualTimers timers = new ManualTimers();
     private final RemotingGroupCoordinatorTest.Terms terms = new RemotingGroupCoordinatorTest.Terms();
-    private final TopicAccessChecker uses = new TopicAccessChecker(leader.topics, ResourceAuthorizer.OPEN);
+    private final TopicAccessChecker uses = new TopicAccessChecker(leader.topics, ALLOW_ALL);
     private final RemotingGroupCoordinator members = new RemotingGroupCoordinator(uses, terms, timers);
     private final RemotingGroupRegistry groups = members.published();
     private final QueueLockTable locks = new QueueLockTable(uses, terms, timers, groups);
@@ -64,7 +65,7 @@ final class MemberSetsTest {
     }
 
     private CallContext context(String member) {
-        return new CallContext(
+        return anonymousContext(
                 member + "@g",
                 "JAVA",
                 "",

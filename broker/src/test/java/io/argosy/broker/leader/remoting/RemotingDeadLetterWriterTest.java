@@ -1,11 +1,12 @@
 package io.argosy.broker.leader.remoting;
 
+import static io.argosy.broker.BrokerFixtures.ALLOW_ALL;
+import static io.argosy.broker.BrokerFixtures.OPEN_GATE;
+import static io.argosy.broker.BrokerFixtures.anonymousContext;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.argosy.broker.LeaderUnderTest;
-import io.argosy.broker.api.CallContext;
-import io.argosy.broker.leader.core.ResourceAuthorizer;
 import io.argosy.broker.leader.core.TopicAccessChecker;
 import io.argosy.broker.leader.publish.WriteGate;
 import io.argosy.broker.protocol.rocketmq.LeaderRpcHandler;
@@ -30,7 +31,7 @@ class RemotingDeadLetterWriterTest {
 
     private Status deadLetter(WriteGate gate) {
         RemotingDeadLetterWriter letters = new RemotingDeadLetterWriter(
-                new TopicAccessChecker(leader.topics, ResourceAuthorizer.OPEN),
+                new TopicAccessChecker(leader.topics, ALLOW_ALL),
                 leader.topics,
                 leader.proposals,
                 gate,
@@ -47,7 +48,7 @@ class RemotingDeadLetterWriterTest {
                 .build();
         LeaderUnderTest.Answer answer = new LeaderUnderTest.Answer();
         LeaderRpcHandler.reading(BuryCopyRequest.parser(), RemotingRpcMethods.buryCopy(letters))
-                .handle(new CallContext("c", "JAVA", "4", "", "", Long.MAX_VALUE), request.toByteString(), answer);
+                .handle(anonymousContext("c", "JAVA", "4", "", "", Long.MAX_VALUE), request.toByteString(), answer);
         return answer.response().orElseThrow().getStatus();
     }
 
@@ -68,7 +69,7 @@ class RemotingDeadLetterWriterTest {
         int topicId = leader.topics.topic(QUEUE).orElseThrow().topicId();
         assertThat(leader.messages(topicId, 0)).isEmpty();
 
-        assertThat(deadLetter(WriteGate.OPEN).getCode()).isEqualTo(Code.OK);
+        assertThat(deadLetter(OPEN_GATE).getCode()).isEqualTo(Code.OK);
         assertThat(leader.messages(topicId, 0)).hasSize(1);
     }
 }

@@ -1,5 +1,6 @@
 package io.argosy.broker.leader.remoting;
 
+import static io.argosy.broker.BrokerFixtures.ALLOW_ALL;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.InvalidProtocolBufferException;
@@ -9,7 +10,6 @@ import io.argosy.broker.LeaderUnderTest;
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.leader.core.Leadership;
 import io.argosy.broker.leader.core.ManualTimers;
-import io.argosy.broker.leader.core.ResourceAuthorizer;
 import io.argosy.broker.leader.core.TopicAccessChecker;
 import io.argosy.broker.protocol.rocketmq.LeaderRpcHandler;
 import io.argosy.broker.protocol.rocketmq.RemotingRpcMethods;
@@ -42,7 +42,7 @@ final class RemotingGroupCoordinatorTest {
     private final LeaderUnderTest leader = new LeaderUnderTest(new InMemoryStateStore());
     private final ManualTimers timers = new ManualTimers();
     private final Terms terms = new Terms();
-    private final TopicAccessChecker uses = new TopicAccessChecker(leader.topics, ResourceAuthorizer.OPEN);
+    private final TopicAccessChecker uses = new TopicAccessChecker(leader.topics, ALLOW_ALL);
     private final RemotingGroupCoordinator members = new RemotingGroupCoordinator(uses, terms, timers, WAITING_MAX);
     private final QueueLockTable locks = new QueueLockTable(uses, terms, timers, members.published());
     private AuthenticationResult caller = AuthenticationResult.NONE;

@@ -147,7 +147,7 @@ class LogRetentionTest {
                 tickets.add(ticket);
             }
             leader.commit(new StorePending(
-                    leader.nowMillis.get(), Collections.nCopies(3, new EnqueueCondition.Commit()), batch.build()));
+                    leader.nowMillis.get(), Collections.nCopies(3, new EnqueueCondition.Commit()), batch.build(), ""));
         }
         return tickets;
     }

@@ -1,5 +1,6 @@
 package io.argosy.broker.leader.share;
 
+import static io.argosy.broker.BrokerFixtures.ALLOW_ALL;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -8,7 +9,6 @@ import io.argosy.broker.LeaderUnderTest;
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.leader.core.Leadership;
 import io.argosy.broker.leader.core.ManualTimers;
-import io.argosy.broker.leader.core.ResourceAuthorizer;
 import io.argosy.broker.leader.core.TopicAccessChecker;
 import io.argosy.broker.protocol.rocketmq.AssignmentHandler;
 import io.argosy.broker.protocol.rocketmq.LeaderRpcHandler;
@@ -51,7 +51,7 @@ final class QueueAssignmentCoordinatorTest {
                         groups.add(group);
                         action.run();
                     }),
-            new TopicAccessChecker(leader.topics, ResourceAuthorizer.OPEN),
+            new TopicAccessChecker(leader.topics, ALLOW_ALL),
             terms,
             timers,
             READERS_OF_ALL_MAX);

@@ -1,5 +1,6 @@
 package io.argosy.broker.leader.timer;
 
+import static io.argosy.broker.BrokerFixtures.ALLOW_ALL;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
@@ -59,7 +60,7 @@ class CompactWaitingTest {
 
     private final InMemoryStateStore store = new InMemoryStateStore();
     private LeaderUnderTest leader = new LeaderUnderTest(store);
-    private ResourceAuthorizer access = ResourceAuthorizer.OPEN;
+    private ResourceAuthorizer access = ALLOW_ALL;
 
     private Outcome<Long> send(long sequence, long... dueMillis) {
         return publish(CompactBatches.waiting(9, QUEUE, sequence, dueMillis));

@@ -34,7 +34,8 @@ class DelayedMessagePolicyTest {
                     List.of(new EnqueueCondition.Time(now + 60_000)),
                     new PublishBatch.Builder(1, 0, now, ClientHash.NONE, 1, BYTES)
                             .add(ByteBuffer.allocate(BYTES), 0, BYTES, 0)
-                            .build()));
+                            .build(),
+                    ""));
         }
     }
 

@@ -1,5 +1,7 @@
 package io.argosy.broker.leader.timer;
 
+import static io.argosy.broker.BrokerFixtures.ALLOW_ALL;
+import static io.argosy.broker.BrokerFixtures.anonymousContext;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -8,12 +10,10 @@ import com.google.protobuf.Parser;
 import com.google.protobuf.Timestamp;
 import io.argosy.broker.LeaderUnderTest;
 import io.argosy.broker.LeaderUnderTest.Answer;
-import io.argosy.broker.api.CallContext;
 import io.argosy.broker.api.RecallHandle;
 import io.argosy.broker.leader.core.LeaderMemoryBudget;
 import io.argosy.broker.leader.core.LeaderMemoryBudget.Use;
 import io.argosy.broker.leader.core.Leadership;
-import io.argosy.broker.leader.core.ResourceAuthorizer;
 import io.argosy.broker.leader.core.TopicAccessChecker;
 import io.argosy.broker.leader.publish.CompactBatches;
 import io.argosy.broker.protocol.rocketmq.LeaderRpcHandler;
@@ -187,7 +187,7 @@ class DelayedMessagesTest implements Leadership {
         return new EndTransactionProcessor(
                 new TransactionResolver(
                         "g1", leader.proposals, leader.waiting, leader.bodies, leader.clock, Runnable::run),
-                new TopicAccessChecker(leader.topics, ResourceAuthorizer.OPEN));
+                new TopicAccessChecker(leader.topics, ALLOW_ALL));
     }
 
     private static EndTransactionRequest request(String transactionId, TransactionResolution resolution) {
@@ -199,7 +199,7 @@ class DelayedMessagesTest implements Leadership {
 
     private static <Q> ByteString handled(LeaderRpcHandler.OfRequest<Q> call, Q request) {
         Answer answer = new Answer();
-        call.handle(new CallContext("c", "JAVA", "5", "", "grpc-java", 0), request, answer);
+        call.handle(anonymousContext("c", "JAVA", "5", "", "grpc-java", 0), request, answer);
         assertThat(answer.bytes()).isNotEmpty();
         return answer.bytes().get(0);
     }
@@ -726,12 +726,12 @@ class DelayedMessagesTest implements Leadership {
         Answer answer = new Answer();
         DelayedMessageRecaller call = new DelayedMessageRecaller(
                 leader.proposals,
-                new TopicAccessChecker(leader.topics, ResourceAuthorizer.OPEN),
+                new TopicAccessChecker(leader.topics, ALLOW_ALL),
                 new DelayedMessagePolicy("g1", leader.features, leader.waiting, () -> true),
                 leader.clock);
         LeaderRpcHandler.reading(RecallMessageRequest.parser(), ProducerRpcMethods.recallMessage(call))
                 .handle(
-                        new CallContext("c", "JAVA", "5", "", "grpc-java", 0),
+                        anonymousContext("c", "JAVA", "5", "", "grpc-java", 0),
                         RecallMessageRequest.newBuilder()
                                 .setTopic(Resource.newBuilder().setName("bills"))
                                 .setRecallHandle(handle)

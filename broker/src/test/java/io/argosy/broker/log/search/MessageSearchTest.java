@@ -576,7 +576,7 @@ class MessageSearchTest {
         messages.forEach(message -> batch.add(ByteBuffer.wrap(message), 0, message.length, 0));
         PublishOutcome outcome = at.commit(
                 new StorePending(
-                        now, Collections.nCopies(numbers.length, new EnqueueCondition.Commit()), batch.build()),
+                        now, Collections.nCopies(numbers.length, new EnqueueCondition.Commit()), batch.build(), ""),
                 PublishOutcome.class);
         return IntStream.range(0, numbers.length).mapToObj(outcome::offset).toList();
     }
@@ -686,7 +686,7 @@ class MessageSearchTest {
             PendingMessage whole = leader.bodies.withBytes(message).orElseThrow();
             return kept.add(new CopyPendingToStore.Message(whole.ticket(), whole.tagHash(), whole.bytes()));
         });
-        leader.commit(new CopyPendingToStore(leader.nowMillis.get(), kept));
+        leader.commit(new CopyPendingToStore(leader.nowMillis.get(), kept, List.of()));
         leader.raft.trim(last);
     }
 

@@ -1,9 +1,10 @@
 package io.argosy.broker.protocol.admin;
 
+import static io.argosy.broker.BrokerFixtures.ALLOW_ALL;
+
 import io.argosy.broker.LoneLeader;
 import io.argosy.broker.leader.access.ClientAuthorizer;
 import io.argosy.broker.leader.core.MonotonicScheduler;
-import io.argosy.broker.leader.core.ResourceAuthorizer;
 import io.argosy.broker.leader.timer.TransactionCheckProgress;
 import io.argosy.proto.v1.ReloadResponse;
 import io.argosy.raft.RaftNode;
@@ -39,7 +40,7 @@ final class WatchedParts implements AutoCloseable {
 
     /** @param folder for files that the parts need */
     WatchedParts(Path folder) throws IOException {
-        leader = new LoneLeader(ResourceAuthorizer.OPEN, folder);
+        leader = new LoneLeader(ALLOW_ALL, folder);
         parts = new AdminDependencies(
                 "g1",
                 watched(RaftNode.class, Optional.of(leader.raft())),

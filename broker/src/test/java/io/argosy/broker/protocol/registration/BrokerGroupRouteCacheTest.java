@@ -36,6 +36,7 @@ import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -52,7 +53,7 @@ final class BrokerGroupRouteCacheTest {
     private static final ClusterSecret SECRET =
             ClusterSecret.of("a secret of the cluster".getBytes(StandardCharsets.UTF_8));
 
-    private RouteTable table = new RouteTable(Duration.ofMinutes(2));
+    private RouteTable table = new RouteTable(Duration.ofMinutes(2), OptionalLong.empty());
     private long nowNanos;
     private Server nameServer;
     private BrokerGroupRouteCache others;
@@ -81,7 +82,7 @@ final class BrokerGroupRouteCacheTest {
     /** Restarts the broker and the name server, which forgets all broker groups. */
     private void restartBoth() throws Exception {
         stop();
-        table = new RouteTable(Duration.ofMinutes(2));
+        table = new RouteTable(Duration.ofMinutes(2), OptionalLong.empty());
         start();
         connect();
     }

@@ -1,5 +1,6 @@
 package io.argosy.broker.protocol.registration;
 
+import static io.argosy.broker.BrokerFixtures.topicView;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -325,7 +326,7 @@ final class NameServerRegistrarTest {
         void create(String name) {
             Change change;
             synchronized (this) {
-                TopicView topic = new TopicView(name, byName.size() + 1, 8, Duration.ofDays(3));
+                TopicView topic = topicView(name, byName.size() + 1, 8, Duration.ofDays(3));
                 byName.put(name, topic);
                 change = new Change.Created(topic, ++version);
             }

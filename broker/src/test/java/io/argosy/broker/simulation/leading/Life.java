@@ -1,11 +1,12 @@
 package io.argosy.broker.simulation.leading;
 
+import static io.argosy.broker.BrokerFixtures.ALLOW_ALL;
+
 import io.argosy.broker.leader.LeaderExecutors;
 import io.argosy.broker.leader.LeaderLayer;
 import io.argosy.broker.leader.core.LeaderMemoryBudget;
 import io.argosy.broker.leader.core.Leadership;
 import io.argosy.broker.leader.core.MonotonicScheduler;
-import io.argosy.broker.leader.core.ResourceAuthorizer;
 import io.argosy.broker.leader.leases.EventLoop;
 import io.argosy.broker.leader.publish.RemoteTopicLocator;
 import io.argosy.broker.leader.retention.LogCapacity;
@@ -88,7 +89,7 @@ final class Life implements LeaderExecutors, MonotonicScheduler {
                         log,
                         new MessageLog(log::log),
                         state,
-                        ResourceAuthorizer.OPEN,
+                        ALLOW_ALL,
                         new TopicDefaults(
                                 new AutoCreate(world.plan().topicsAppear(), 2),
                                 world.plan().retention()),

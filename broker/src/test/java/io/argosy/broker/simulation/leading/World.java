@@ -1,5 +1,7 @@
 package io.argosy.broker.simulation.leading;
 
+import static io.argosy.broker.BrokerFixtures.retentionSettings;
+
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.argosy.broker.leader.consume.ConsumeService.ResetMode;
 import io.argosy.broker.leader.deadletter.DeadLetterOperations.RedriveGuard;
@@ -580,7 +582,7 @@ final class World {
     /** To a second; then the leader looks for old messages, as it does every ten minutes. */
     void shorten(String topic) {
         judge().shortens(topic);
-        TopicSettings second = new TopicSettings(Optional.empty(), Optional.of(Duration.ofSeconds(1)));
+        TopicSettings second = retentionSettings(Optional.empty(), Optional.of(Duration.ofSeconds(1)));
         operate(
                 now -> new ConfigureTopic(now, topic, second.withGrace(RetentionGracePeriod.forAnHour(now))),
                 index -> leader().ifPresent(life -> life.run(

@@ -1,5 +1,6 @@
 package io.argosy.broker.state.command;
 
+import static io.argosy.broker.BrokerFixtures.retentionSettings;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -106,8 +107,8 @@ class CommandsTest {
 
     @Test
     void whatWaitsHasItsLayoutAndAHalfMessageNoTime() {
-        StorePending hold =
-                new StorePending(1, List.of(new EnqueueCondition.Time(258), new EnqueueCondition.Commit()), batch());
+        StorePending hold = new StorePending(
+                1, List.of(new EnqueueCondition.Time(258), new EnqueueCondition.Commit()), batch(), "");
 
         assertThat(hex(hold.encode()))
                 .isEqualTo("0901" + "0000000000000001" + "0002" + "0000000000000102" + "0000000000000000"
@@ -125,7 +126,7 @@ class CommandsTest {
     @Test
     void keepHasItsBytes() {
         CopyPendingToStore keep = new CopyPendingToStore(
-                1, List.of(new CopyPendingToStore.Message(0x30002, 7, ByteBuffer.wrap(new byte[] {9, 8}))));
+                1, List.of(new CopyPendingToStore.Message(0x30002, 7, ByteBuffer.wrap(new byte[] {9, 8}))), List.of());
         ByteBuffer bytes = ByteBuffer.wrap(HexFormat.of()
                 .parseHex("1601" + "0000000000000001" + "00000001" + "0000000000030002" + "00000007" + "000000020908"
                         + "00000000"));
@@ -203,7 +204,7 @@ class CommandsTest {
     void truncatedCommandsAreRefused() {
         CreateTopic plain = new CreateTopic(1, "ab", 8, Duration.ofHours(1));
         CreateTopic strict = new CreateTopic(1, "ab", 8, Duration.ofHours(1), FullLogPolicy.REFUSE, TopicType.NORMAL);
-        TopicSettings settings = new TopicSettings(Optional.of(FullLogPolicy.REFUSE), Optional.of(Duration.ofHours(1)));
+        TopicSettings settings = retentionSettings(Optional.of(FullLogPolicy.REFUSE), Optional.of(Duration.ofHours(1)));
         List<Function<ByteBuffer, Command>> decoders = List.of(
                 PublishBatch::of,
                 CreateTopic::decode,

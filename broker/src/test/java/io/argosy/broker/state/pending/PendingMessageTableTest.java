@@ -92,7 +92,8 @@ class PendingMessageTableTest {
     private static CopyPendingToStore keep(long nowMillis, PendingMessage message) {
         return new CopyPendingToStore(
                 nowMillis,
-                List.of(new CopyPendingToStore.Message(message.ticket(), message.tagHash(), message.bytes())));
+                List.of(new CopyPendingToStore.Message(message.ticket(), message.tagHash(), message.bytes())),
+                List.of());
     }
 
     private static List<String> delivered(LeaderUnderTest at) {

@@ -138,7 +138,7 @@ class ConditionalEnqueueApplierTest {
             messages.add(ByteBuffer.wrap(new byte[] {i, i}), 0, 2, 0);
         }
         PublishBatch batch = messages.build();
-        long held = leader.commit(new StorePending(1, Collections.nCopies(3, new EnqueueCondition.Time(5)), batch));
+        long held = leader.commit(new StorePending(1, Collections.nCopies(3, new EnqueueCondition.Time(5)), batch, ""));
         List<Long> tickets =
                 List.of(PendingMessage.ticket(held, 0), PendingMessage.ticket(held, 1), PendingMessage.ticket(held, 2));
         leader.commit(new CancelPendingMessage(2, tickets.get(1), 2));

@@ -1,5 +1,6 @@
 package io.argosy.broker.state.settings;
 
+import static io.argosy.broker.BrokerFixtures.retentionSettings;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.state.ReplicatedState;
@@ -56,7 +57,7 @@ class SettingsSyncViewTest {
         }
 
         void keepFor(int hours, long changedMillis) {
-            TopicSettings change = new TopicSettings(Optional.empty(), Optional.of(Duration.ofHours(hours)));
+            TopicSettings change = retentionSettings(Optional.empty(), Optional.of(Duration.ofHours(hours)));
             apply(new ConfigureTopic(NOW, "t", change.changedAt(changedMillis)));
         }
 

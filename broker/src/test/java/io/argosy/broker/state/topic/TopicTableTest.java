@@ -1,5 +1,7 @@
 package io.argosy.broker.state.topic;
 
+import static io.argosy.broker.BrokerFixtures.retentionSettings;
+import static io.argosy.broker.BrokerFixtures.topicView;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -42,7 +44,7 @@ class TopicTableTest {
 
     @Test
     void theSecondCreationOfANameChangesNothing() {
-        TopicView first = new TopicView("a", 1, 8, HOUR);
+        TopicView first = topicView("a", 1, 8, HOUR);
 
         assertThat(create("a", 8)).isEqualTo(new TopicCommandOutcome.Created(first));
         assertThat(create("a", 4)).isEqualTo(new TopicCommandOutcome.Exists(first));
@@ -130,13 +132,13 @@ class TopicTableTest {
     void settingsChangeAndSurviveARestart() {
         leader.commit(new CreateTopic(1, "strict", 2, HOUR, FullLogPolicy.REFUSE, TopicType.NORMAL));
         create("usual", 1);
-        TopicSettings longer = new TopicSettings(Optional.empty(), Optional.of(HOUR.multipliedBy(9)));
+        TopicSettings longer = retentionSettings(Optional.empty(), Optional.of(HOUR.multipliedBy(9)));
 
         TopicCommandOutcome altered = leader.commit(new ConfigureTopic(1, "strict", longer), TopicCommandOutcome.class);
 
-        TopicView strict = new TopicView("strict", 1, 2, HOUR.multipliedBy(9), FullLogPolicy.REFUSE);
+        TopicView strict = topicView("strict", 1, 2, HOUR.multipliedBy(9), FullLogPolicy.REFUSE);
         assertThat(altered).isEqualTo(new TopicCommandOutcome.Altered(strict));
-        assertThat(new TopicTable(store).all()).containsExactly(strict, new TopicView("usual", 2, 1, HOUR));
+        assertThat(new TopicTable(store).all()).containsExactly(strict, topicView("usual", 2, 1, HOUR));
         assertThat(leader.commit(new ConfigureTopic(1, "none", longer), TopicCommandOutcome.class))
                 .isEqualTo(new TopicCommandOutcome.Missing("none"));
     }
@@ -144,7 +146,7 @@ class TopicTableTest {
     /** In one run, whose rows are written together. */
     @Test
     void whatIsCreatedAlteredAndDeletedAtOnceLeavesTheLastWord() {
-        TopicSettings refuse = new TopicSettings(Optional.of(FullLogPolicy.REFUSE), Optional.empty());
+        TopicSettings refuse = retentionSettings(Optional.of(FullLogPolicy.REFUSE), Optional.empty());
         leader.machine.apply(Stream.of(
                         new CreateTopic(1, "a", 1, HOUR),
                         new ConfigureTopic(1, "a", refuse),
@@ -155,7 +157,7 @@ class TopicTableTest {
                 .toList());
 
         assertThat(new TopicTable(store).all())
-                .containsExactly(new TopicView("a", 1, 1, HOUR, FullLogPolicy.REFUSE))
+                .containsExactly(topicView("a", 1, 1, HOUR, FullLogPolicy.REFUSE))
                 .isEqualTo(leader.topics.all());
     }
 
@@ -168,11 +170,11 @@ class TopicTableTest {
         assertThat(new CreateTopic(1, "a", 1, HOUR).encode().get(1)).isEqualTo((byte) 1);
 
         leader.commit(
-                new ConfigureTopic(1, "a", new TopicSettings(Optional.of(FullLogPolicy.REFUSE), Optional.empty())));
+                new ConfigureTopic(1, "a", retentionSettings(Optional.of(FullLogPolicy.REFUSE), Optional.empty())));
         assertThat(store.get(Family.TOPICS, new byte[] {0, 0, 0, 1}).orElseThrow())
                 .startsWith(2);
         leader.commit(new ConfigureTopic(
-                1, "a", new TopicSettings(Optional.of(FullLogPolicy.DELETE_OLDEST), Optional.empty())));
+                1, "a", retentionSettings(Optional.of(FullLogPolicy.DELETE_OLDEST), Optional.empty())));
         assertThat(store.get(Family.TOPICS, new byte[] {0, 0, 0, 1})).hasValue(plain);
     }
 

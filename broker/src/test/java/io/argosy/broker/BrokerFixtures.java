@@ -1,0 +1,75 @@
+package io.argosy.broker;
+
+import io.argosy.broker.api.CallContext;
+import io.argosy.broker.leader.core.ResourceAuthorizer;
+import io.argosy.broker.leader.publish.WriteGate;
+import io.argosy.broker.state.command.FullLogPolicy;
+import io.argosy.broker.state.command.RetentionGracePeriod;
+import io.argosy.broker.state.command.TopicPermission;
+import io.argosy.broker.state.command.TopicSettings;
+import io.argosy.broker.state.command.TopicType;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.wire.access.AuthenticationResult;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.OptionalInt;
+
+/** Default values for tests that do not depend on access control or on most topic settings. */
+public final class BrokerFixtures {
+
+    /** Allows every client to do everything. */
+    public static final ResourceAuthorizer ALLOW_ALL = (caller, action, resource, name) -> true;
+
+    /** Accepts new messages for every topic. */
+    public static final WriteGate OPEN_GATE = Optional::empty;
+
+    private BrokerFixtures() {}
+
+    /** Returns the context of an unauthenticated request that has just arrived. */
+    public static CallContext anonymousContext(
+            String clientId,
+            String language,
+            String clientVersion,
+            String namespace,
+            String userAgent,
+            long deadlineNanos) {
+        return new CallContext(
+                clientId,
+                AuthenticationResult.NONE,
+                "",
+                language,
+                clientVersion,
+                namespace,
+                userAgent,
+                deadlineNanos,
+                0);
+    }
+
+    /** Returns settings with only the values that feature level 2 supports. */
+    public static TopicSettings retentionSettings(Optional<FullLogPolicy> whenFull, Optional<Duration> retention) {
+        return new TopicSettings(
+                whenFull, retention, Optional.empty(), Optional.empty(), OptionalInt.empty(), OptionalInt.empty());
+    }
+
+    /** Returns the view of a topic with default settings. */
+    public static TopicView topicView(String name, int topicId, int queueCount, Duration retention) {
+        return topicView(name, topicId, queueCount, retention, FullLogPolicy.DELETE_OLDEST);
+    }
+
+    /** Returns the view of a topic with default settings, except for the policy for a full log. */
+    public static TopicView topicView(
+            String name, int topicId, int queueCount, Duration retention, FullLogPolicy whenFull) {
+        return new TopicView(
+                name,
+                topicId,
+                queueCount,
+                retention,
+                whenFull,
+                TopicType.NORMAL,
+                TopicPermission.READ_WRITE,
+                0,
+                0,
+                RetentionGracePeriod.NONE,
+                0);
+    }
+}
