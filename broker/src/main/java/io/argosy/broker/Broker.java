@@ -1,5 +1,6 @@
 package io.argosy.broker;
 
+import io.argosy.broker.ConfigReloader.ConfigSource;
 import io.argosy.broker.leader.LeaderLayer;
 import io.argosy.broker.leader.timer.TransactionCheckProgress;
 import io.argosy.broker.metrics.BrokerMetrics;
@@ -50,7 +51,7 @@ public final class Broker implements AutoCloseable {
     private final ComponentLifecycle lifecycle;
     private final ReplicaComponents replica;
     private final RaftServer raft;
-    private final LeaderLayer leading;
+    private final LeaderLayer layer;
     private final BrokerListeners ports;
     private final MaintenanceScheduler housekeeping;
     private final HostPort clientAddress;
@@ -85,34 +86,26 @@ public final class Broker implements AutoCloseable {
 
     /** Starts a broker whose configuration operators can reload from {@code source}. */
     static Broker start(
-            BrokerConfig config,
-            ConfigReloader.ConfigSource source,
-            Disk disk,
-            InstantSource clock,
-            FatalErrorHandler failure) {
+            BrokerConfig config, ConfigSource source, Disk disk, InstantSource clock, FatalErrorHandler failure) {
         return ComponentLifecycle.start(lifecycle ->
                 new Broker(new BrokerContext(config, clock, failure), Optional.of(source), disk, lifecycle));
     }
 
     /** Starts the components in dependency order. {@link ComponentLifecycle} stops them in reverse order. */
-    private Broker(
-            BrokerContext ground,
-            Optional<ConfigReloader.ConfigSource> source,
-            Disk disk,
-            ComponentLifecycle lifecycle) {
+    private Broker(BrokerContext ground, Optional<ConfigSource> source, Disk disk, ComponentLifecycle lifecycle) {
         this.lifecycle = lifecycle;
         BrokerConfig config = ground.config;
         replica = new ReplicaComponents(ground, disk, lifecycle);
-        leading = replica.leading(lifecycle);
-        ports = new BrokerListeners(replica, leading, lifecycle);
+        layer = replica.leading(lifecycle);
+        ports = new BrokerListeners(replica, layer, lifecycle);
         raft = replica.run(ports.plane.relayService(), lifecycle);
         TransactionCheckProgress askedTransactions =
-                leading.begin(ports.plane.statusChecks()::setSource, ProducerRpcMethods::statusCheck, lifecycle);
-        registerMetrics(replica, leading);
-        RegistrationWiring registration = new RegistrationWiring(replica, leading, ports, lifecycle);
+                layer.begin(ports.plane.statusChecks()::setSource, ProducerRpcMethods::statusCheck, lifecycle);
+        registerMetrics(replica, layer);
+        RegistrationWiring registration = new RegistrationWiring(replica, layer, ports, lifecycle);
         AdminListener admin = ports.openAdmin(
                 askedTransactions, registration, raft, new ConfigReloader(source, replica, raft), lifecycle);
-        housekeeping = startHousekeeping(replica, leading, ports, admin, lifecycle);
+        housekeeping = startHousekeeping(replica, layer, ports, admin, lifecycle);
         registration.start();
         ports.openForClients(lifecycle);
         registerReadiness(replica, ports, registration.registrar, lifecycle);
@@ -132,10 +125,10 @@ public final class Broker implements AutoCloseable {
 
     /** Returns the leader layer, for tests. */
     LeaderLayer leading() {
-        return leading;
+        return layer;
     }
 
-    private static void registerMetrics(ReplicaComponents replica, LeaderLayer leading) {
+    private static void registerMetrics(ReplicaComponents replica, LeaderLayer layer) {
         BrokerMetrics metrics = replica.metrics;
         ReplicatedState state = replica.state;
         TopicTable topics = state.topics();
@@ -151,26 +144,26 @@ public final class Broker implements AutoCloseable {
                 state.progress(),
                 id -> topics.topic(id).map(TopicView::name).orElse("deleted"),
                 state.queues()::millisAt,
-                leading.deletedUnread()::losses,
+                layer.deletedUnread()::losses,
                 group -> topics.topic(ResourceNames.DEAD_LETTER_PREFIX + group)
                         .map(letters -> IntStream.range(0, letters.queueCount())
                                 .mapToLong(queueId -> state.queues().maxOffset(letters.topicId(), queueId))
                                 .sum())
                         .orElse(0L),
-                leading.clients()::groupsWithInvalidFilter,
-                (group, topicId) -> leading.consuming().backoff(group, topicId).isPresent(),
+                layer.clients()::groupsWithInvalidFilter,
+                (group, topicId) -> layer.consuming().backoff(group, topicId).isPresent(),
                 replica.ground.clock)));
-        metrics.waiting(state.pending(), () -> leading.leadership().view().self(), replica.ground.clock);
+        metrics.waiting(state.pending(), () -> layer.leadership().view().self(), replica.ground.clock);
         metrics.gauge(
                 "argosy.topics.full",
                 "Topics that take no new messages, because they keep old ones for a group",
-                () -> leading.retention().fullTopics().size());
+                () -> layer.retention().fullTopics().size());
     }
 
     /** Starts the periodic background tasks. */
     private static MaintenanceScheduler startHousekeeping(
             ReplicaComponents replica,
-            LeaderLayer leading,
+            LeaderLayer layer,
             BrokerListeners ports,
             AdminListener admin,
             ComponentLifecycle lifecycle) {
@@ -183,7 +176,7 @@ public final class Broker implements AutoCloseable {
             replica.clientLimits.enforce();
             ground.clientTls.reload();
             ground.credentials.reload();
-            leading.runChecks(admin::featureLevel);
+            layer.runChecks(admin::featureLevel);
             ports.otherGroups.closeUnused();
             ports.settingsCopies.poll();
             ports.newerSettings.poll();
@@ -191,7 +184,7 @@ public final class Broker implements AutoCloseable {
         MaintenanceScheduler housekeeping = lifecycle.add(
                 "housekeeping",
                 new MaintenanceScheduler(
-                        replica.state.machine(), leading.retention(), looks, ground.nanoClock, ground::onFatalError));
+                        replica.state.machine(), layer.retention(), looks, ground.nanoClock, ground::onFatalError));
         housekeeping.start();
         return housekeeping;
     }
@@ -265,7 +258,7 @@ public final class Broker implements AutoCloseable {
      * requests keep using real time (docs/adr/0020). Call it with the same duration on every replica of the group.
      */
     public void pass(Duration time) {
-        await(leading.consuming().skipTime(time, () -> replica.ground.clock.advance(time)));
+        await(layer.consuming().skipTime(time, () -> replica.ground.clock.advance(time)));
     }
 
     /**
@@ -275,7 +268,7 @@ public final class Broker implements AutoCloseable {
      * @return whether all work due at the given time is done; call again until it is
      */
     public boolean runDueTasks(Instant time) {
-        return leading.deliverDue(time) && await(housekeeping.deleteWhatIsOld(time));
+        return layer.deliverDue(time) && await(housekeeping.deleteWhatIsOld(time));
     }
 
     private static <T> T await(CompletableFuture<T> done) {

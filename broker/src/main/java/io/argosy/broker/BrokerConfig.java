@@ -2,6 +2,7 @@ package io.argosy.broker;
 
 import io.argosy.broker.state.topic.TopicDefaults;
 import io.argosy.raft.RaftConfig;
+import io.argosy.raft.RaftConfig.ElectionTiming;
 import io.argosy.raft.ReplicaId;
 import io.argosy.server.config.HostPort;
 import io.argosy.wire.tls.ServerTlsConfig;
@@ -75,12 +76,9 @@ public record BrokerConfig(
     public record Listen(HostPort client, HostPort peer, HostPort admin, HostPort ops) {}
 
     /** The parts of {@link RaftConfig} that the broker configuration sets. */
-    public record Raft(
-            RaftConfig.ElectionTiming timing, RaftConfig.ReplicationLimits limits, RaftConfig.StorageConfig storage) {
+    public record Raft(ElectionTiming timing, RaftConfig.ReplicationLimits limits, RaftConfig.StorageConfig storage) {
         public static final Raft DEFAULT = new Raft(
-                RaftConfig.ElectionTiming.DEFAULT,
-                RaftConfig.ReplicationLimits.DEFAULT,
-                RaftConfig.StorageConfig.DEFAULT);
+                ElectionTiming.DEFAULT, RaftConfig.ReplicationLimits.DEFAULT, RaftConfig.StorageConfig.DEFAULT);
     }
 
     /**

@@ -1,9 +1,12 @@
 package io.argosy.broker;
 
-import io.argosy.broker.state.topic.TopicCatalog;
+import static io.argosy.wire.name.ResourceNames.GROUP_CHARS_MAX;
+
+import io.argosy.broker.state.topic.TopicCatalog.AutoCreate;
 import io.argosy.broker.state.topic.TopicDefaults;
 import io.argosy.broker.state.topic.TopicLimits;
 import io.argosy.raft.RaftConfig;
+import io.argosy.raft.RaftConfig.ElectionTiming;
 import io.argosy.raft.RaftConfig.FlushMode;
 import io.argosy.server.config.ConfigException;
 import io.argosy.server.config.ConfigKey;
@@ -12,7 +15,6 @@ import io.argosy.server.config.HostPort;
 import io.argosy.server.config.ListenAddressKeys;
 import io.argosy.server.config.ResolvedConfig;
 import io.argosy.server.config.ServerConfigKeys;
-import io.argosy.wire.name.ResourceNames;
 import io.argosy.wire.tls.ServerTlsConfig;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -39,15 +41,14 @@ final class BrokerConfigKeys {
     private static final long TIB = 1L << 40;
 
     private static final ConfigValueType<Integer> REPLICA_ID = ConfigValueType.integer(1, 1023);
-    private static final RaftConfig.ElectionTiming TIMING = RaftConfig.ElectionTiming.DEFAULT;
+    private static final ElectionTiming TIMING = ElectionTiming.DEFAULT;
     private static final RaftConfig.ReplicationLimits LIMITS = RaftConfig.ReplicationLimits.DEFAULT;
     private static final RaftConfig.StorageConfig STORAGE = RaftConfig.StorageConfig.DEFAULT;
 
     static final ConfigKey<String> GROUP = ConfigKey.of(
             "group",
             ConfigValueType.text(
-                    Pattern.compile("[a-zA-Z0-9_-]{1," + ResourceNames.GROUP_CHARS_MAX + "}"),
-                    "1 to 120 letters, digits, - and _"),
+                    Pattern.compile("[a-zA-Z0-9_-]{1," + GROUP_CHARS_MAX + "}"), "1 to 120 letters, digits, - and _"),
             GROUP_DEFAULT,
             "Name of the broker group. Clients see it as the broker name");
     static final ConfigKey<Integer> REPLICA = ConfigKey.required(
@@ -200,12 +201,12 @@ final class BrokerConfigKeys {
     static final ConfigKey<Boolean> TOPIC_AUTO_CREATE = ConfigKey.of(
             "topic.autoCreate",
             ConfigValueType.bool(),
-            TopicCatalog.AutoCreate.DEFAULT.enabled(),
+            AutoCreate.DEFAULT.enabled(),
             "Whether sending to an unknown topic creates it. Use the same value on all replicas");
     static final ConfigKey<Integer> TOPIC_QUEUES = ConfigKey.of(
             "topic.queues",
             ConfigValueType.integer(TopicLimits.QUEUES_MIN, TopicLimits.QUEUES_MAX),
-            TopicCatalog.AutoCreate.DEFAULT.queueCount(),
+            AutoCreate.DEFAULT.queueCount(),
             "Default number of queues for new topics");
     static final ConfigKey<Duration> TOPIC_RETENTION = ConfigKey.of(
             "topic.retention",
@@ -303,10 +304,9 @@ final class BrokerConfigKeys {
         if (!conflicts.isEmpty()) {
             throw new ConfigException(conflicts);
         }
-        RaftConfig.ElectionTiming timing = config.build(
+        ElectionTiming timing = config.build(
                 ELECTION_MIN,
-                c -> new RaftConfig.ElectionTiming(
-                        c.get(TICK), c.get(HEARTBEAT), c.get(ELECTION_MIN), c.get(ELECTION_MAX)));
+                c -> new ElectionTiming(c.get(TICK), c.get(HEARTBEAT), c.get(ELECTION_MIN), c.get(ELECTION_MAX)));
         ServerTlsConfig tls = ServerConfigKeys.encryption(config);
         return config.build(
                 REPLICAS,
@@ -329,8 +329,7 @@ final class BrokerConfigKeys {
                         c.get(CLIENT_OPEN_TO).equals(EVERYBODY),
                         new BrokerConfig.Raft(timing, limits(c), storage(c)),
                         new TopicDefaults(
-                                new TopicCatalog.AutoCreate(c.get(TOPIC_AUTO_CREATE), c.get(TOPIC_QUEUES)),
-                                c.get(TOPIC_RETENTION)),
+                                new AutoCreate(c.get(TOPIC_AUTO_CREATE), c.get(TOPIC_QUEUES)), c.get(TOPIC_RETENTION)),
                         new BrokerConfig.Memory(c.get(MEMORY_STATE), c.get(MEMORY_HELD_CALLS)),
                         c.get(REGISTRATION_HEARTBEAT),
                         c.get(GROUP_EXPIRY)));

@@ -1,6 +1,7 @@
 package io.argosy.broker;
 
-import io.argosy.broker.leader.retention.LogCapacity;
+import static io.argosy.broker.leader.retention.LogCapacity.freeSpace;
+
 import io.argosy.broker.leader.retention.LogSizeLimit;
 import io.argosy.broker.protocol.admin.ReplicaStopReports;
 import io.argosy.broker.state.store.RocksStateStore;
@@ -35,21 +36,20 @@ final class BrokerDataDirectory {
      *
      * @throws ServerStartException if the directory is unusable; its message says how to fix the problem
      */
-    BrokerDataDirectory(BrokerContext ground, Disk disk, ReplicaStopReports stops, ComponentLifecycle lifecycle) {
-        BrokerConfig config = ground.config;
+    BrokerDataDirectory(BrokerContext context, Disk disk, ReplicaStopReports stops, ComponentLifecycle lifecycle) {
+        BrokerConfig config = context.config;
         this.disk = disk;
-        logLimit =
-                new LogSizeLimit(config.raft().storage().maxBytes(), LogCapacity.freeSpace(disk, config.dataFolder()));
-        store = openStore(config, ground.raftConfig, disk);
+        logLimit = new LogSizeLimit(config.raft().storage().maxBytes(), freeSpace(disk, config.dataFolder()));
+        store = openStore(config, context.raftConfig, disk);
         handOver = new StoreHolder(store);
         lifecycle.onStop("store", handOver);
         state = openState(
-                config, new StateCorruptionPolicy(() -> canRebuildState(store, ground.self), ground.clock, e -> {
+                config, new StateCorruptionPolicy(() -> canRebuildState(store, context.self), context.clock, e -> {
                     stops.announce(
-                            ground.self.value(),
+                            context.self.value(),
                             FatalErrorHandler.STATE_DAMAGED,
                             "its state store files are corrupt; the next start moves them aside and rebuilds the state");
-                    ground.failure.failed(FatalErrorHandler.STATE_DAMAGED, e);
+                    context.failure.failed(FatalErrorHandler.STATE_DAMAGED, e);
                 }));
         lifecycle.onStop("state", state);
     }

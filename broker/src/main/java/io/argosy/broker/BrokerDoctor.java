@@ -1,6 +1,6 @@
 package io.argosy.broker;
 
-import io.argosy.raft.RaftConfig;
+import io.argosy.raft.RaftConfig.StorageConfig;
 import io.argosy.server.config.ConfigException;
 import io.argosy.server.config.ServerArguments;
 import io.argosy.server.doctor.DiskChecks;
@@ -57,7 +57,7 @@ public record BrokerDoctor(Path root, Map<String, String> environment) {
             return findings;
         }
         DiskChecks disk = new DiskChecks(machine, config.dataFolder());
-        RaftConfig.StorageConfig storage = config.raft().storage();
+        StorageConfig storage = config.raft().storage();
         findings.addAll(List.of(
                 disk.fileSystem(),
                 disk.scheduler(),
@@ -76,7 +76,7 @@ public record BrokerDoctor(Path root, Map<String, String> environment) {
     List<String> quickCheck(BrokerConfig config) {
         LinuxSystemInfo machine = LinuxSystemInfo.at(root);
         DiskChecks disk = new DiskChecks(machine, config.dataFolder());
-        RaftConfig.StorageConfig storage = config.raft().storage();
+        StorageConfig storage = config.raft().storage();
         List<SystemCheckResult> findings = new ArrayList<>(system(machine));
         findings.addAll(List.of(disk.fileSystem(), disk.freeSpace(storage.maxBytes(), storage.segmentBytes())));
         return findings.stream()

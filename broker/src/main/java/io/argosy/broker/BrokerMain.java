@@ -1,5 +1,6 @@
 package io.argosy.broker;
 
+import io.argosy.broker.ConfigReloader.ConfigSource;
 import io.argosy.raft.node.FatalErrorHandler;
 import io.argosy.raft.storage.Disk;
 import io.argosy.raft.storage.FileSystemDisk;
@@ -55,12 +56,8 @@ public final class BrokerMain {
 
                         @Override
                         public AutoCloseable start(Supplier<ResolvedConfig> again) {
-                            return Broker.start(
-                                    bound,
-                                    new ConfigReloader.ConfigSource(config, again),
-                                    disk,
-                                    clock,
-                                    FatalErrorHandler.HALT);
+                            var source = new ConfigSource(config, again);
+                            return Broker.start(bound, source, disk, clock, FatalErrorHandler.HALT);
                         }
 
                         @Override

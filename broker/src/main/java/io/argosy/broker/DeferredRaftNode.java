@@ -1,5 +1,7 @@
 package io.argosy.broker;
 
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
 import io.argosy.raft.ProposeResult;
 import io.argosy.raft.RaftNode;
 import io.argosy.raft.RaftStatus;
@@ -52,9 +54,7 @@ final class DeferredRaftNode implements RaftNode {
     @Override
     public CompletableFuture<Long> readIndex() {
         RaftNode started = node;
-        return started == null
-                ? CompletableFuture.failedFuture(new NotLeaderException("the replica is starting"))
-                : started.readIndex();
+        return started == null ? failedFuture(new NotLeaderException("the replica is starting")) : started.readIndex();
     }
 
     @Override

@@ -24,7 +24,7 @@ final class LocalMessageSearch implements AdminDependencies.MessageLookup {
     private final MessageSearch messages;
     private final MessageHistoryExplainer explaining;
 
-    LocalMessageSearch(ReplicaComponents replica, LeaderLayer leading, ComponentLifecycle lifecycle) {
+    LocalMessageSearch(ReplicaComponents replica, LeaderLayer layer, ComponentLifecycle lifecycle) {
         BrokerContext ground = replica.ground;
         ReplicatedState state = replica.state;
         node = replica.node;
@@ -49,8 +49,8 @@ final class LocalMessageSearch implements AdminDependencies.MessageLookup {
         explaining = new MessageHistoryExplainer(
                 messages,
                 state.progress(),
-                (group, topic) -> leading.clients().filters(group, topic).orElse(Set.of()),
-                leading.consuming()::isLastAttempt,
+                (group, topic) -> layer.clients().filters(group, topic).orElse(Set.of()),
+                layer.consuming()::isLastAttempt,
                 ground.clock);
     }
 

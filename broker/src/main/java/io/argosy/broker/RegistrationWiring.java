@@ -23,13 +23,13 @@ final class RegistrationWiring {
 
     final NameServerRegistrar registrar;
     private final ReplicaComponents replica;
-    private final LeaderLayer leading;
+    private final LeaderLayer layer;
     private final BrokerListeners ports;
 
     RegistrationWiring(
-            ReplicaComponents replica, LeaderLayer leading, BrokerListeners ports, ComponentLifecycle lifecycle) {
+            ReplicaComponents replica, LeaderLayer layer, BrokerListeners ports, ComponentLifecycle lifecycle) {
         this.replica = replica;
-        this.leading = leading;
+        this.layer = layer;
         this.ports = ports;
         BrokerContext ground = replica.ground;
         BrokerConfig config = ground.config;
@@ -80,7 +80,7 @@ final class RegistrationWiring {
 
     /** Starts registering with the name servers and reporting each change. */
     void start() {
-        leading.leadership().onChange(registrar::standingChanged);
+        layer.leadership().onChange(registrar::standingChanged);
         ports.catchingUp.whenOver(registrar::standingChanged);
         replica.namespaces.onChange(registrar::sendFullState);
         replica.state.topics().lifecycle().onChange(registrar::sendFullState);
@@ -93,7 +93,7 @@ final class RegistrationWiring {
      * leader. Only a leader that is ready to serve claims the term.
      */
     private Optional<ReportedRaftState> standing() {
-        View view = leading.leadership().view();
+        View view = layer.leadership().view();
         if (!ports.joining.isOpen()
                 || replica.transport.copyRejection().isPresent()
                 || !(view.self() || ports.catchingUp.shouldRegister())) {

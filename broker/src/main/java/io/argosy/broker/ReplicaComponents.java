@@ -203,7 +203,7 @@ final class ReplicaComponents {
 
     private RaftServer startRaft() {
         BrokerConfig config = ground.config;
-        RaftEnvironment surroundings = new RaftEnvironment(
+        RaftEnvironment environment = new RaftEnvironment(
                 ground.nanoClock,
                 RandomGeneratorFactory.getDefault().create(),
                 UUID::randomUUID,
@@ -212,7 +212,7 @@ final class ReplicaComponents {
                 ground.clock);
         try {
             return RaftServer.start(
-                    ground.raftConfig, folder.disk, folder.handOver.take(), state.machine(), transport, surroundings);
+                    ground.raftConfig, folder.disk, folder.handOver.take(), state.machine(), transport, environment);
         } catch (UncheckedIOException e) {
             throw ServerStartException.cannotListen("peer", config.listen().peer(), e);
         } catch (CorruptStoreException e) {

@@ -215,7 +215,7 @@ public final class Catchup implements Callable<Integer> {
 
     private boolean report(ProcessCluster cluster) {
         TreeSet<Integer> stored = new TreeSet<>();
-        try (RawGrpcClient reader =
+        try (var reader =
                 new RawGrpcClient(cluster.replicaAddress(cluster.leader().orElseThrow()), "catchup-reader")) {
             reader.readQueue(LOAD, 0)
                     .forEach(message ->

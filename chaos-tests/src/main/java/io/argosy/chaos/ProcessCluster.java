@@ -301,7 +301,7 @@ public class ProcessCluster implements AutoCloseable {
             Files.createDirectories(folder);
             Path output = Files.createTempFile(folder, "script", ".out");
             try {
-                ProcessBuilder builder =
+                var builder =
                         new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(output.toFile());
                 builder.environment().put("ARGOSY_PROFILE", "none");
                 builder.environment().putAll(settings);

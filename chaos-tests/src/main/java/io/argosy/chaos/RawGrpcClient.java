@@ -1,5 +1,7 @@
 package io.argosy.chaos;
 
+import static io.grpc.Metadata.ASCII_STRING_MARSHALLER;
+
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Duration;
 import io.argosy.proto.v2.Message;
@@ -24,10 +26,8 @@ import java.util.concurrent.TimeUnit;
 /** Calls the RocketMQ gRPC service directly, without a client library, so that tests can send invalid requests. */
 final class RawGrpcClient implements AutoCloseable {
 
-    private static final Metadata.Key<String> CLIENT_ID =
-            Metadata.Key.of("x-mq-client-id", Metadata.ASCII_STRING_MARSHALLER);
-    private static final Metadata.Key<String> LANGUAGE =
-            Metadata.Key.of("x-mq-language", Metadata.ASCII_STRING_MARSHALLER);
+    private static final Metadata.Key<String> CLIENT_ID = Metadata.Key.of("x-mq-client-id", ASCII_STRING_MARSHALLER);
+    private static final Metadata.Key<String> LANGUAGE = Metadata.Key.of("x-mq-language", ASCII_STRING_MARSHALLER);
     private static final int SECONDS_MAX = 10;
 
     private final ManagedChannel channel;

@@ -1,5 +1,7 @@
 package io.argosy.chaos;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.AdminGrpc.AdminBlockingStub;
 import io.argosy.wire.auth.ClusterSecret;
@@ -14,7 +16,6 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
@@ -36,18 +37,16 @@ public final class ReplicaAdminConnections implements AutoCloseable {
 
     /** Returns an admin stub for the replica. The stub has a deadline, so use it for one request only. */
     public AdminBlockingStub of(ProcessCluster cluster, int replica) {
-        return AdminGrpc.newBlockingStub(connect(cluster, replica))
-                .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+        return AdminGrpc.newBlockingStub(connect(cluster, replica)).withDeadlineAfter(TIMEOUT.toSeconds(), SECONDS);
     }
 
     private ManagedChannel connect(ProcessCluster cluster, int replica) {
         return channels.computeIfAbsent(replica, id -> {
-            InetSocketAddress address =
-                    new InetSocketAddress(InetAddress.getLoopbackAddress(), cluster.replicaPort(id) + 2);
+            var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), cluster.replicaPort(id) + 2);
             PeerProver prover = new PeerProver(secret(cluster), "admin", new SecureRandom(), TIMEOUT);
             ManagedChannel channel = prover.connect(address, ANSWER_BYTES_MAX);
             try {
-                prover.prove(channel).get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+                prover.prove(channel).get(TIMEOUT.toSeconds(), SECONDS);
                 return channel;
             } catch (ExecutionException | TimeoutException e) {
                 channel.shutdownNow();

@@ -1,5 +1,7 @@
 package io.argosy.namesrv;
 
+import static java.util.concurrent.Executors.newSingleThreadScheduledExecutor;
+
 import io.argosy.namesrv.registration.RegistrationService;
 import io.argosy.namesrv.registration.RoutesService;
 import io.argosy.namesrv.route.RouteTable;
@@ -29,7 +31,6 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.OptionalLong;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
@@ -102,14 +103,9 @@ public final class Namesrv implements AutoCloseable {
             files.credentials.reload();
         };
         scheduleChecks(config, table, looks, nanoClock, lifecycle);
-        RegistrationService registrations =
-                new RegistrationService(table, nanoClock, () -> tls.describe(clock.instant()));
-        Server registration = startRegistration(
-                config,
-                new PeerAuthenticator(files.credentials, files.random, nanoClock),
-                registrations,
-                table,
-                lifecycle);
+        var registrations = new RegistrationService(table, nanoClock, () -> tls.describe(clock.instant()));
+        var authenticator = new PeerAuthenticator(files.credentials, files.random, nanoClock);
+        Server registration = startRegistration(config, authenticator, registrations, table, lifecycle);
         NameServerClientListener clients = startClientPlane(config, limits, tls, table, clock, nanoClock, lifecycle);
         lifecycle.onStop("readiness", () -> readiness.close("stopping"));
         readiness.open();
@@ -132,8 +128,7 @@ public final class Namesrv implements AutoCloseable {
             Runnable looks,
             LongSupplier nanoClock,
             ComponentLifecycle lifecycle) {
-        ScheduledExecutorService timer =
-                Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("housekeeping"));
+        ScheduledExecutorService timer = newSingleThreadScheduledExecutor(DaemonThreads.named("housekeeping"));
         lifecycle.onStop("housekeeping", timer::shutdownNow);
         every(timer, config.scanInterval().toNanos(), () -> table.expire(nanoClock.getAsLong()));
         every(timer, CHECK_NANOS, looks);

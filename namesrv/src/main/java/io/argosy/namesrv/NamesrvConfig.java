@@ -107,14 +107,8 @@ public record NamesrvConfig(
     /** Returns settings for an embedded name server: loopback, free ports and default timeouts. */
     public static NamesrvConfig local(Path secretFile) {
         HostPort anyPort = new HostPort("127.0.0.1", 0);
+        ServerTlsConfig tls = ServerTlsConfig.DEFAULT;
         return new NamesrvConfig(
-                anyPort,
-                anyPort,
-                anyPort,
-                secretFile,
-                SCAN_INTERVAL_DEFAULT,
-                EXPIRY_DEFAULT,
-                ServerTlsConfig.DEFAULT,
-                true);
+                anyPort, anyPort, anyPort, secretFile, SCAN_INTERVAL_DEFAULT, EXPIRY_DEFAULT, tls, true);
     }
 }

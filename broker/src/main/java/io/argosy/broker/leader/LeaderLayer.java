@@ -118,12 +118,12 @@ public final class LeaderLayer {
             BooleanSupplier clockChecked,
             LongSupplier nanoClock) {}
 
-    private final Dependencies parts;
-    private final CommandProposer proposals;
+    private final Dependencies dependencies;
+    private final CommandProposer proposer;
     private final LeadershipTracker leadership;
     private final ClientRegistry clients;
     private final TopicAccessChecker uses;
-    private final ConsumeService consuming;
+    private final ConsumeService service;
     private final RemotingGroupCoordinator members;
     private final ConsumerRecordReplicator consumerRecorder;
     private final OffsetCommandValidator offsetConsumers;
@@ -147,132 +147,133 @@ public final class LeaderLayer {
     private volatile Optional<DelayedMessageScheduler> dueMessages = Optional.empty();
 
     /** @param lifecycle closes the components that this constructor starts */
-    public LeaderLayer(Dependencies parts, ComponentLifecycle lifecycle) {
-        this.parts = parts;
-        ReplicatedState state = parts.state;
-        RaftNode node = parts.node;
-        InstantSource clock = parts.clock;
-        proposals = new CommandProposer(node, state.machine()::result);
-        leadership = new LeadershipTracker(parts.self);
+    public LeaderLayer(Dependencies dependencies, ComponentLifecycle lifecycle) {
+        this.dependencies = dependencies;
+        ReplicatedState state = dependencies.state;
+        RaftNode node = dependencies.node;
+        InstantSource clock = dependencies.clock;
+        proposer = new CommandProposer(node, state.machine()::result);
+        leadership = new LeadershipTracker(dependencies.self);
         state.machine().onRoleChange(leadership::roleChanged);
         state.machine().onApplied(leadership::applied);
         // Messages are read from the log, so all entries after the last trimmed one are still needed.
         state.machine().readsFrom(() -> state.queues().trimIndex() + 1);
         clients = new ClientRegistry(
-                parts.self.value(), parts.nanoClock, parts.memory.of(LeaderMemoryBudget.Use.SUBSCRIPTIONS));
-        uses = new TopicAccessChecker(state.topics(), parts.access);
-        consuming = lifecycle.add(
+                dependencies.self.value(),
+                dependencies.nanoClock,
+                dependencies.memory.of(LeaderMemoryBudget.Use.SUBSCRIPTIONS));
+        uses = new TopicAccessChecker(state.topics(), dependencies.access);
+        service = lifecycle.add(
                 "consuming",
                 ConsumeService.start(
                         new ConsumeService.Dependencies(
                                 node,
-                                proposals,
+                                proposer,
                                 leadership,
                                 state.topics(),
                                 uses,
                                 state.progress(),
                                 clients,
-                                parts.group,
-                                parts.loops.workers(),
-                                parts.responseBudget,
-                                parts.memory,
+                                dependencies.group,
+                                dependencies.loops.workers(),
+                                dependencies.responseBudget,
+                                dependencies.memory,
                                 new ConsumeService.RetryFeatures(
                                         () -> state.features().isOn(Feature.ATTEMPTS),
                                         () -> state.features().isOn(Feature.FAILURES),
                                         () -> state.features().isOn(Feature.GROUPS_WAIT),
                                         () -> state.features().isOn(Feature.ACK_TIMEOUT),
-                                        parts.topicDefaults.retention()),
+                                        dependencies.topicDefaults.retention()),
                                 () -> state.features().isOn(Feature.KEPT_FILTERS),
                                 () -> state.features().isOn(Feature.USERS_OF_CLIENTS),
                                 clock),
                         ConsumeConfig.DEFAULT.withAutoCreateTopics(
-                                parts.topicDefaults.autoCreate().enabled()),
+                                dependencies.topicDefaults.autoCreate().enabled()),
                         state.queues(),
-                        new QueueReader(parts.log, state.topics()),
-                        parts.loops.loop("consume")));
-        members = new RemotingGroupCoordinator(uses, leadership, parts.timers);
-        consuming.yieldToRemoting(members::reads);
-        consuming.track(members.published());
+                        new QueueReader(dependencies.log, state.topics()),
+                        dependencies.loops.loop("consume")));
+        members = new RemotingGroupCoordinator(uses, leadership, dependencies.timers);
+        service.yieldToRemoting(members::reads);
+        service.track(members.published());
         consumerRecorder = new ConsumerRecordReplicator(
                 state.consumers(),
-                proposals,
+                proposer,
                 leadership,
                 () -> state.features().isOn(Feature.CONSUMER_RECORDS),
-                parts.loops.workers(),
+                dependencies.loops.workers(),
                 clock);
-        consuming.positions().replicateWith(consumerRecorder);
+        service.positions().replicateWith(consumerRecorder);
         offsetConsumers = new OffsetCommandValidator(
                 clients,
                 members.published(),
                 state.progress(),
-                new ConsumerGroupModeRecords(consumerRecorder, state.progress()::groups, parts.nanoClock));
-        consuming.setRemotePlacements(parts.otherGroups::places);
+                new ConsumerGroupModeRecords(consumerRecorder, state.progress()::groups, dependencies.nanoClock));
+        service.setRemotePlacements(dependencies.otherGroups::places);
         groupExpiry = new ConsumerGroupExpiry(
-                parts.groupExpiry,
+                dependencies.groupExpiry,
                 state.progress(),
                 () -> leadership.view().self() && state.features().isOn(Feature.SETTINGS),
                 clients::clientsOf,
                 group -> {
                     offsetConsumers.groupDeleted(group);
-                    consuming.deleteGroup(group, deletion -> {});
+                    service.deleteGroup(group, deletion -> {});
                 },
                 clock,
-                parts.nanoClock);
+                dependencies.nanoClock);
         deletionsDue = new DeletedResourcePurger(
-                state, proposals, () -> leadership.view().self() && parts.clockChecked.getAsBoolean(), clock);
-        deletedUnread =
-                new UnreadDeletionMonitor(state.progress(), state.topics(), state.queues()::trims, parts.nanoClock);
-        bodies = new PendingMessageReader(state.pending(), parts.log);
+                state, proposer, () -> leadership.view().self() && dependencies.clockChecked.getAsBoolean(), clock);
+        deletedUnread = new UnreadDeletionMonitor(
+                state.progress(), state.topics(), state.queues()::trims, dependencies.nanoClock);
+        bodies = new PendingMessageReader(state.pending(), dependencies.log);
         retention = new LogRetention(
                 node,
-                parts.log,
+                dependencies.log,
                 state,
-                proposals,
+                proposer,
                 state.topics()::rejecting,
                 groupExpiry::isExpired,
                 deletedUnread,
-                consuming::expire,
-                new PendingMessageMover(proposals, state.pending(), bodies, parts.loops.workers(), clock),
-                parts.retention,
+                service::expire,
+                new PendingMessageMover(proposer, state.pending(), bodies, dependencies.loops.workers(), clock),
+                dependencies.retention,
                 clock);
         upgrade = new FeatureLevelComponents(
                 state.features(),
-                parts.hold,
+                dependencies.hold,
                 new FeatureLevelUpgrader(
                         node,
-                        proposals,
+                        proposer,
                         state.features(),
-                        parts.hold,
-                        new ExistingDataCheck(state.topics(), parts.log, clock.millis()),
+                        dependencies.hold,
+                        new ExistingDataCheck(state.topics(), dependencies.log, clock.millis()),
                         clock,
-                        parts.nanoClock));
+                        dependencies.nanoClock));
         topicResolver = new PublishTopicResolver(
-                proposals,
+                proposer,
                 state.topics(),
                 uses,
-                parts.topicDefaults.autoCreate(),
-                parts.topicDefaults.retention(),
-                parts.otherGroups,
+                dependencies.topicDefaults.autoCreate(),
+                dependencies.topicDefaults.retention(),
+                dependencies.otherGroups,
                 () -> state.features().isOn(Feature.SPREAD),
                 retention,
                 clock);
-        transactionEnds =
-                new TransactionResolver(parts.group, proposals, state.pending(), bodies, clock, parts.loops.workers());
-        DelayedMessagePolicy delays =
-                new DelayedMessagePolicy(parts.group, state.features(), state.pending(), parts.clockChecked);
-        publisher = new MessagePublisher(proposals, topicResolver, delays, clock);
-        batchPublisher = new CompactBatchPublisher(proposals, topicResolver, state.features(), delays, clock);
-        atomicPublisher =
-                new AtomicSendPublisher(proposals, topicResolver, state.features(), consuming.inputs(), clock);
-        delayedMessages = new DelayedMessageRecaller(proposals, uses, delays, clock);
+        transactionEnds = new TransactionResolver(
+                dependencies.group, proposer, state.pending(), bodies, clock, dependencies.loops.workers());
+        DelayedMessagePolicy delays = new DelayedMessagePolicy(
+                dependencies.group, state.features(), state.pending(), dependencies.clockChecked);
+        publisher = new MessagePublisher(proposer, topicResolver, delays, clock);
+        batchPublisher = new CompactBatchPublisher(proposer, topicResolver, state.features(), delays, clock);
+        atomicPublisher = new AtomicSendPublisher(proposer, topicResolver, state.features(), service.inputs(), clock);
+        delayedMessages = new DelayedMessageRecaller(proposer, uses, delays, clock);
         transactions = new EndTransactionProcessor(transactionEnds, uses);
         QueueAssignmentCoordinator.ConsumerGroupAccess groups = new QueueAssignmentCoordinator.ConsumerGroupAccess(
-                state.progress()::groups, () -> state.features().isOn(Feature.KNOWN_SHARERS), consuming::withGroup);
-        sharedQueues = new QueueAssignmentCoordinator(state.topics(), groups, uses, leadership, parts.timers);
-        queueLocks = new QueueLockTable(uses, leadership, parts.timers, members.published());
+                state.progress()::groups, () -> state.features().isOn(Feature.KNOWN_SHARERS), service::withGroup);
+        sharedQueues = new QueueAssignmentCoordinator(state.topics(), groups, uses, leadership, dependencies.timers);
+        queueLocks = new QueueLockTable(uses, leadership, dependencies.timers, members.published());
         ensureTopic = new ProducerTopicCreator(topicResolver);
         deadLetters = new RemotingDeadLetterWriter(
-                uses, state.topics(), proposals, retention, parts.topicDefaults.retention(), clock);
+                uses, state.topics(), proposer, retention, dependencies.topicDefaults.retention(), clock);
         leadership.onChange(() -> {
             if (leadership.view().self()) {
                 clients.beganToLead();
@@ -290,29 +291,29 @@ public final class LeaderLayer {
         DelayedMessageScheduler due = lifecycle.add(
                 "delayed messages",
                 new DelayedMessageScheduler(
-                        proposals,
+                        proposer,
                         leadership,
-                        parts.state.pending(),
+                        dependencies.state.pending(),
                         bodies,
-                        parts.state.features(),
-                        parts.clock,
-                        parts.clockChecked,
+                        dependencies.state.features(),
+                        dependencies.clock,
+                        dependencies.clockChecked,
                         topicResolver::lookupCount,
-                        parts.loops.timer("delayed-messages")));
+                        dependencies.loops.timer("delayed-messages")));
         dueMessages = Optional.of(due);
         TransactionCheckScheduler transactionChecks = lifecycle.add(
                 "transaction checks",
                 new TransactionCheckScheduler(
-                        parts.group,
+                        dependencies.group,
                         leadership,
-                        parts.state.pending(),
+                        dependencies.state.pending(),
                         bodies,
-                        parts.state.topics(),
-                        new DeliveryEncoder(parts.group),
+                        dependencies.state.topics(),
+                        new DeliveryEncoder(dependencies.group),
                         checkEncoder,
-                        parts.memory.of(LeaderMemoryBudget.Use.PRODUCER_QUESTIONS),
-                        parts.clock,
-                        parts.loops.timer("transaction-checks")));
+                        dependencies.memory.of(LeaderMemoryBudget.Use.PRODUCER_QUESTIONS),
+                        dependencies.clock,
+                        dependencies.loops.timer("transaction-checks")));
         questions.accept(transactionChecks);
         return transactionChecks;
     }
@@ -355,15 +356,15 @@ public final class LeaderLayer {
     }
 
     public MessageLeases leases() {
-        return consuming.leases();
+        return service.leases();
     }
 
     public QueueReads reads() {
-        return consuming.reads();
+        return service.reads();
     }
 
     public Offsets offsets() {
-        return consuming.offsets();
+        return service.offsets();
     }
 
     public Transactions transactions() {
@@ -371,28 +372,28 @@ public final class LeaderLayer {
     }
 
     public MessageLog log() {
-        return parts.log;
+        return dependencies.log;
     }
 
     public ReplicatedState state() {
-        return parts.state;
+        return dependencies.state;
     }
 
     public MonotonicScheduler timers() {
-        return parts.timers;
+        return dependencies.timers;
     }
 
     /** Returns the memory budget for responses, which all client reads share. */
     public ByteBudget responseBudget() {
-        return parts.responseBudget;
+        return dependencies.responseBudget;
     }
 
     public TopicDefaults topicDefaults() {
-        return parts.topicDefaults;
+        return dependencies.topicDefaults;
     }
 
     public CommandProposer proposals() {
-        return proposals;
+        return proposer;
     }
 
     public LeadershipTracker leadership() {
@@ -409,27 +410,27 @@ public final class LeaderLayer {
     }
 
     public ConsumeService consuming() {
-        return consuming;
+        return service;
     }
 
     public QueueAssignments assignments() {
         return (context, request, completion) -> {
             sharedQueues.assign(context, request, completion);
-            consuming.subscribed(request.group(), request.topic());
+            service.subscribed(request.group(), request.topic());
         };
     }
 
     public BatchReads batchReads() {
-        return new BatchReadService(consuming, parts.state.queues(), clients);
+        return new BatchReadService(service, dependencies.state.queues(), clients);
     }
 
     /** Returns the name of the broker group. */
     public String group() {
-        return parts.group;
+        return dependencies.group;
     }
 
     public InstantSource clock() {
-        return parts.clock;
+        return dependencies.clock;
     }
 
     /** Returns the membership of remoting consumers. Joining also records the consumer and its subscriptions. */
@@ -442,7 +443,7 @@ public final class LeaderLayer {
                     request,
                     completion,
                     () -> offsetConsumers.remotingConsumerAdmitted(context, group, request.mode()));
-            request.topics().forEach(topic -> consuming.subscribed(group, topic));
+            request.topics().forEach(topic -> service.subscribed(group, topic));
         };
     }
 
@@ -473,11 +474,12 @@ public final class LeaderLayer {
 
     /** Resets offsets with {@link ConsumeService#seek}, and notifies the group's remoting consumers. */
     public void seek(
-            String group, int topicId, ResetMode move, Map<Integer, Long> offsets, Consumer<Outcome<?>> answer) {
-        consuming.seek(group, topicId, move, offsets, outcome -> {
+            String group, int topicId, ResetMode mode, Map<Integer, Long> offsets, Consumer<Outcome<?>> answer) {
+        service.seek(group, topicId, mode, offsets, outcome -> {
             if (outcome.isDone()) {
                 offsets.keySet().forEach(queueId -> remotingGroups().reset(new GroupQueueKey(group, topicId, queueId)));
-                parts.state
+                dependencies
+                        .state
                         .topics()
                         .topic(topicId)
                         .ifPresent(topic -> members.offsetsReset(group, topic.name(), offsets));

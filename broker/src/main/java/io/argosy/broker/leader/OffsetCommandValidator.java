@@ -1,5 +1,9 @@
 package io.argosy.broker.leader;
 
+import static io.argosy.broker.leader.core.PerUserLruCache.keyOfUser;
+import static io.argosy.server.session.ClientKind.PULL_CONSUMER;
+import static java.util.Collections.emptySortedSet;
+
 import io.argosy.broker.api.Caller;
 import io.argosy.broker.leader.core.PerUserLruCache;
 import io.argosy.broker.leader.remoting.RemotingGroupRegistry;
@@ -9,8 +13,6 @@ import io.argosy.broker.state.group.ConsumerGroupTable;
 import io.argosy.broker.state.group.QueueProgress;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.ConsumerMode;
-import io.argosy.server.session.ClientKind;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -70,9 +72,7 @@ public final class OffsetCommandValidator {
     public void remotingConsumerAdmitted(Caller caller, String group, ConsumerMode mode) {
         String user = caller.identity().user();
         Kind kind = mode.getBroadcasting() ? Kind.BROADCAST : mode.getPulling() ? Kind.PULL : Kind.PUSH;
-        kinds.put(
-                PerUserLruCache.keyOfUser(user, group, caller.clientId()),
-                new Admission(kind, admissions.incrementAndGet()));
+        kinds.put(keyOfUser(user, group, caller.clientId()), new Admission(kind, admissions.incrementAndGet()));
         recorded.setBroadcasts(user, group, kind == Kind.BROADCAST);
         recorded.connected(user, group);
     }
@@ -83,11 +83,10 @@ public final class OffsetCommandValidator {
      */
     void record() {
         Set<String> remotingGroups = remoting.names();
-        Map<String, String> byOffset =
-                new HashMap<>(clients.usersByGroup((type, program) -> type == ClientKind.PULL_CONSUMER));
+        Map<String, String> byOffset = new HashMap<>(clients.usersByGroup((type, program) -> type == PULL_CONSUMER));
         remotingGroups.forEach(group -> remoting.user(group).ifPresent(user -> byOffset.put(group, user)));
         recorded.onlyConnected(byOffset);
-        clients.usersByGroup((type, program) -> type != ClientKind.PULL_CONSUMER || program.isArgosy())
+        clients.usersByGroup((type, program) -> type != PULL_CONSUMER || program.isArgosy())
                 .forEach((group, user) -> {
                     if (!remotingGroups.contains(group)) {
                         recorded.setBroadcasts(user, group, false);
@@ -190,8 +189,7 @@ public final class OffsetCommandValidator {
      *     their topics
      */
     private Set<String> connected(String group, TopicView topic, boolean includeUndeclared) {
-        return clients.pulling(topic.name(), any -> includeUndeclared)
-                .getOrDefault(group, Collections.emptySortedSet());
+        return clients.pulling(topic.name(), any -> includeUndeclared).getOrDefault(group, emptySortedSet());
     }
 
     private boolean broadcasts(String group, Set<String> connected) {

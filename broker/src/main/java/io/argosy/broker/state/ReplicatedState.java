@@ -52,8 +52,7 @@ public record ReplicatedState(
         topics.onDelete(progress::topicDeleted);
         topics.onRestore((topicId, renamed, entryTimeMillis) -> progress.topicRestored(topicId, entryTimeMillis));
         topics.onSpread(progress::topicSpread);
-        ConditionalEnqueueApplier released =
-                new ConditionalEnqueueApplier(topics, queues, progress, waiting, published, features);
+        var released = new ConditionalEnqueueApplier(topics, queues, progress, waiting, published, features);
         ClusterSettingsApplier settings = new ClusterSettingsApplier(store);
         AuditLog changes = new AuditLog(store);
         ConsumerRecords consumers = new ConsumerRecords(store);

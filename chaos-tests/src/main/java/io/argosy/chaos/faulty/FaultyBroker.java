@@ -26,11 +26,8 @@ public final class FaultyBroker {
                     .getCodeSource()
                     .getLocation()
                     .toURI());
-            return Map.of(
-                    "CHAOS_BROKER_MAIN",
-                    FaultyBroker.class.getName(),
-                    "CHAOS_CLASSES",
-                    classes.toAbsolutePath().toString());
+            String classPath = classes.toAbsolutePath().toString();
+            return Map.of("CHAOS_BROKER_MAIN", FaultyBroker.class.getName(), "CHAOS_CLASSES", classPath);
         } catch (URISyntaxException e) {
             throw new IllegalStateException(e);
         }
@@ -38,11 +35,11 @@ public final class FaultyBroker {
 
     public static void main(String[] args) {
         List<String> words = Arrays.asList(args);
-        FaultControlFile trouble = new FaultControlFile(Path.of(words.get(words.indexOf("--config") + 1)));
+        FaultControlFile faults = new FaultControlFile(Path.of(words.get(words.indexOf("--config") + 1)));
         Disk disk = new FileSystemDisk();
         if (Boolean.getBoolean(FORGETFUL)) {
             disk = new PowerLossDisk(disk, new Random());
         }
-        BrokerMain.run(args, new FaultyDisk(disk, trouble), new ShiftedClock(trouble));
+        BrokerMain.run(args, new FaultyDisk(disk, faults), new ShiftedClock(faults));
     }
 }

@@ -146,14 +146,14 @@ final class BrokerGroupHistoryChecker {
      * Records a delivery to the Argosy client. A redelivery from the same location does not count as a second stored
      * copy.
      */
-    synchronized void read(String body, StoredLocation place, long nowMillis) {
+    synchronized void read(String body, StoredLocation location, long nowMillis) {
         MessageRecord fate = fate(body);
         fate.readers.add(ConsumerType.OWN);
         if (fate.first == null) {
-            fate.first = place;
+            fate.first = location;
             fate.readMillis = nowMillis;
-        } else if (!fate.first.equals(place)) {
-            fate.second = place;
+        } else if (!fate.first.equals(location)) {
+            fate.second = location;
         }
     }
 

@@ -1,5 +1,6 @@
 package io.argosy.chaos.groups;
 
+import static io.argosy.chaos.groups.BrokerGroupHistoryChecker.ROUTES_MILLIS;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -125,10 +126,10 @@ public final class GroupsRun implements Callable<Integer> {
             readers.remove(ConsumerType.CLASSIC);
             print("SKIPPED: the classic client, whose libraries scripts/verify.sh fetches");
         }
-        BrokerGroupHistoryChecker judge = new BrokerGroupHistoryChecker(readers, gapMillisMax);
+        BrokerGroupHistoryChecker checker = new BrokerGroupHistoryChecker(readers, gapMillisMax);
         try (ArgosyClient client =
                         ArgosyClient.builder().endpoints(tools.endpoints()).build();
-                MixedClientWorkload load = new MixedClientWorkload(judge, tools.endpoints(), folder, rate)) {
+                MixedClientWorkload load = new MixedClientWorkload(checker, tools.endpoints(), folder, rate)) {
             // Start the remoting client first: its consumer begins at the end of each queue unless the queue is new.
             if (readers.contains(ConsumerType.CLASSIC)) {
                 load.startRemoting(own.home());
@@ -140,22 +141,22 @@ public final class GroupsRun implements Callable<Integer> {
             }
             load.startArgosy(client);
             load.official();
-            awaitSends(judge, load);
+            awaitSends(checker, load);
 
             SplittableRandom random = new SplittableRandom(seed);
             int killed = random.nextInt(groups.size());
             int drained = random.nextInt(groups.size());
             PollingWaiter.pause(2_000 + random.nextInt(3_000));
-            kill(groups.get(killed), NAMES.get(killed), judge);
-            drain(tools, NAMES.get(drained), client, load, judge);
+            kill(groups.get(killed), NAMES.get(killed), checker);
+            drain(tools, NAMES.get(drained), client, load, checker);
             groups.get(drained).kill(1);
-            awaitSends(judge, load);
+            awaitSends(checker, load);
             expect(0, "cluster status", tools.argosyResult(withTimeout("cluster", "status")));
 
             load.stopSending();
-            boolean unused = PollingWaiter.waitUntil(READING, () -> isRead(judge, Long.MAX_VALUE));
+            boolean unused = PollingWaiter.waitUntil(READING, () -> isRead(checker, Long.MAX_VALUE));
         }
-        return judge;
+        return checker;
     }
 
     /** Appends a longer timeout to a CLI command, because the default is too short on a busy machine. */
@@ -163,30 +164,30 @@ public final class GroupsRun implements Callable<Integer> {
         return Stream.concat(Stream.of(words), Stream.of("--timeout", "1m")).toArray(String[]::new);
     }
 
-    private static void awaitSends(BrokerGroupHistoryChecker judge, MixedClientWorkload load) {
+    private static void awaitSends(BrokerGroupHistoryChecker checker, MixedClientWorkload load) {
         long now = System.currentTimeMillis();
-        PollingWaiter.await("each client sends", () -> judge.haveSent(load.senders(), now));
+        PollingWaiter.await("each client sends", () -> checker.haveSent(load.senders(), now));
     }
 
     /**
      * Checks whether the messages were consumed. Pauses first, because the check scans all messages and blocks senders.
      */
-    private static boolean isRead(BrokerGroupHistoryChecker judge, long beforeMillis) {
+    private static boolean isRead(BrokerGroupHistoryChecker checker, long beforeMillis) {
         PollingWaiter.pause(1_000);
-        return judge.isRead(beforeMillis);
+        return checker.isRead(beforeMillis);
     }
 
-    private void kill(ProcessCluster group, String name, BrokerGroupHistoryChecker judge) {
-        judge.killBegins(System.currentTimeMillis());
+    private void kill(ProcessCluster group, String name, BrokerGroupHistoryChecker checker) {
+        checker.killBegins(System.currentTimeMillis());
         group.kill(1);
-        judge.dead(System.currentTimeMillis());
+        checker.dead(System.currentTimeMillis());
         print(name + " is killed");
         PollingWaiter.pause(1_000L * Math.max(DEAD_SECONDS_MIN, seconds));
         group.restart(1);
         long back = System.currentTimeMillis();
-        judge.back(back);
+        checker.back(back);
         print(name + " is back");
-        if (PollingWaiter.waitUntil(READING, () -> isRead(judge, back))) {
+        if (PollingWaiter.waitUntil(READING, () -> isRead(checker, back))) {
             print("all that was sent until then is read");
         } else {
             problems.add(
@@ -199,33 +200,31 @@ public final class GroupsRun implements Callable<Integer> {
             String name,
             ArgosyClient client,
             MixedClientWorkload load,
-            BrokerGroupHistoryChecker judge)
+            BrokerGroupHistoryChecker checker)
             throws IOException {
         tools.argosy(withTimeout("topic", "create", BACKLOG, "--queues", "8", "--broker-group", name));
-        List<Transaction> open = fill(client, judge);
+        List<Transaction> open = fill(client, checker);
         print(tools.argosy(withTimeout("broker-group", "drain", name)).strip());
         long drainedMillis = System.currentTimeMillis();
-        judge.drained(name, drainedMillis);
+        checker.drained(name, drainedMillis);
         print(tools.argosy(withTimeout("broker-group", "list")).strip());
         expect(REFUSED, "the first remove", tools.argosyResult(withTimeout("broker-group", "remove", name, "--yes")));
 
         load.restartNode(own.home());
-        MixedClientWorkload.read(client, "late", BACKLOG, judge);
+        MixedClientWorkload.read(client, "late", BACKLOG, checker);
         for (int i = 0; i < open.size(); i++) {
             if (i % 2 == 0) {
                 open.get(i).commit();
-                judge.filled("transaction-" + i, 0, System.currentTimeMillis());
+                checker.filled("transaction-" + i, 0, System.currentTimeMillis());
             } else {
                 open.get(i).rollback();
-                judge.rolledBack("transaction-" + i);
+                checker.rolledBack("transaction-" + i);
             }
         }
         // Wait long enough to expose a client that never picks up the new route.
-        PollingWaiter.pause(
-                drainedMillis + BrokerGroupHistoryChecker.ROUTES_MILLIS + 5_000 - System.currentTimeMillis());
+        PollingWaiter.pause(drainedMillis + ROUTES_MILLIS + 5_000 - System.currentTimeMillis());
         Duration patience = READING.plusMillis(unread);
-        boolean unused = PollingWaiter.waitUntil(
-                patience, () -> isRead(judge, drainedMillis + BrokerGroupHistoryChecker.ROUTES_MILLIS));
+        boolean unused = PollingWaiter.waitUntil(patience, () -> isRead(checker, drainedMillis + ROUTES_MILLIS));
         // Retry the removal, because consumers commit their offsets with a delay.
         ScriptResult[] last = new ScriptResult[1];
         unused = PollingWaiter.waitUntil(Duration.ofMinutes(1), () -> {
@@ -236,16 +235,16 @@ public final class GroupsRun implements Callable<Integer> {
     }
 
     /** Fills the backlog topic with unread, delayed and half messages, and returns the open transactions. */
-    private List<Transaction> fill(ArgosyClient client, BrokerGroupHistoryChecker judge) {
+    private List<Transaction> fill(ArgosyClient client, BrokerGroupHistoryChecker checker) {
         Producer producer = client.producer().build();
         int delayed = Math.min(DELAYED_MAX, unread / 10);
         for (int i = 0; i < unread; i++) {
-            fill(producer, "unread-" + i, 0, judge);
+            fill(producer, "unread-" + i, 0, checker);
         }
         producer.flush();
         long firstMillis = System.currentTimeMillis() + 25_000;
         for (int i = 0; i < delayed; i++) {
-            fill(producer, "delayed-" + i, firstMillis + 15_000L * i / delayed, judge);
+            fill(producer, "delayed-" + i, firstMillis + 15_000L * i / delayed, checker);
         }
         producer.flush();
         List<Transaction> open = new ArrayList<>();
@@ -261,16 +260,16 @@ public final class GroupsRun implements Callable<Integer> {
         return open;
     }
 
-    private static void fill(Producer producer, String body, long dueMillis, BrokerGroupHistoryChecker judge) {
+    private static void fill(Producer producer, String body, long dueMillis, BrokerGroupHistoryChecker checker) {
         Message.Builder message = Message.builder(BACKLOG, body.getBytes(UTF_8));
         if (dueMillis > 0) {
             message.deliverAt(Instant.ofEpochMilli(dueMillis));
         }
         var unused = producer.sendAsync(message.build()).whenComplete((receipt, failure) -> {
             if (failure == null) {
-                judge.filled(body, dueMillis, System.currentTimeMillis());
+                checker.filled(body, dueMillis, System.currentTimeMillis());
             } else {
-                judge.failed(BACKLOG, failure.toString());
+                checker.failed(BACKLOG, failure.toString());
             }
         });
     }
@@ -291,10 +290,10 @@ public final class GroupsRun implements Callable<Integer> {
     }
 
     /** Prints the result, writes {@code result.json}, and returns whether the run passed. */
-    private boolean report(BrokerGroupHistoryChecker judge, Path folder) throws IOException {
-        BrokerGroupHistoryChecker.CheckResult verdict = judge.verdict();
+    private boolean report(BrokerGroupHistoryChecker checker, Path folder) throws IOException {
+        BrokerGroupHistoryChecker.CheckResult verdict = checker.verdict();
         out.printf(Locale.ROOT, "%n%-8s %12s %7s %15s%n", "client", "acknowledged", "failed", "longest gap, ms");
-        judge.senders()
+        checker.senders()
                 .forEach((name, sender) -> out.printf(
                         Locale.ROOT, "%-8s %,12d %,7d %,15d%n", name, sender.acked, sender.failed, sender.gapMillis));
         out.printf(
@@ -307,7 +306,7 @@ public final class GroupsRun implements Callable<Integer> {
         problems.forEach(out::println);
         boolean passed = verdict.isGood() && problems.isEmpty();
         out.println(passed ? "PASSED" : "FAILED");
-        long stored = judge.acknowledged();
+        long stored = checker.acknowledged();
         ObjectMapper mapper = new ObjectMapper();
         ObjectNode result = mapper.createObjectNode().put("scenario", "S15").put("seed", seed);
         result.put("passed", passed).put("seconds", seconds()).put("failovers", 0);

@@ -37,7 +37,7 @@ final class MixedClientWorkload implements AutoCloseable {
     /** The maximum number of in-flight sends per in-process client. */
     private static final int IN_FLIGHT_MAX = 5_000;
 
-    private final BrokerGroupHistoryChecker judge;
+    private final BrokerGroupHistoryChecker checker;
     private final String endpoints;
     private final Path folder;
     private final long pauseMillis;
@@ -65,8 +65,8 @@ final class MixedClientWorkload implements AutoCloseable {
     }
 
     /** @param rate the maximum number of messages per second for each client */
-    MixedClientWorkload(BrokerGroupHistoryChecker judge, String endpoints, Path folder, int rate) {
-        this.judge = judge;
+    MixedClientWorkload(BrokerGroupHistoryChecker checker, String endpoints, Path folder, int rate) {
+        this.checker = checker;
         this.endpoints = endpoints;
         this.folder = folder;
         this.pauseMillis = Math.max(1, 1000 / rate);
@@ -77,12 +77,12 @@ final class MixedClientWorkload implements AutoCloseable {
     }
 
     /** Starts a push consumer, which runs until {@code client} is closed. */
-    static void read(ArgosyClient client, String group, String topic, BrokerGroupHistoryChecker judge) {
+    static void read(ArgosyClient client, String group, String topic, BrokerGroupHistoryChecker checker) {
         client.pushConsumer(group)
                 .subscribe(topic)
                 .concurrency(2)
                 .listener(message -> {
-                    judge.read(
+                    checker.read(
                             new String(message.body(), UTF_8),
                             new BrokerGroupHistoryChecker.StoredLocation(
                                     message.queue().group().intern(),
@@ -96,7 +96,7 @@ final class MixedClientWorkload implements AutoCloseable {
     }
 
     void startArgosy(ArgosyClient client) {
-        read(client, "own", TOPIC, judge);
+        read(client, "own", TOPIC, checker);
         Producer producer = client.producer().build();
         send("own", body -> producer.sendAsync(Message.of(TOPIC, body.getBytes(UTF_8))));
     }
@@ -104,7 +104,7 @@ final class MixedClientWorkload implements AutoCloseable {
     void official() throws ClientException {
         RocketMqGrpcClients client = new RocketMqGrpcClients(endpoints, false);
         official.add(ClientStartupRetrier.retry(() -> client.pushConsumer("official", TOPIC, message -> {
-            judge.read(ConsumerType.OFFICIAL, UTF_8.decode(message.getBody()).toString());
+            checker.read(ConsumerType.OFFICIAL, UTF_8.decode(message.getBody()).toString());
             return org.apache.rocketmq.client.apis.consumer.ConsumeResult.SUCCESS;
         })));
         var producer = ClientStartupRetrier.retry(() -> client.producer(TOPIC));
@@ -121,9 +121,9 @@ final class MixedClientWorkload implements AutoCloseable {
                         room.acquireUninterruptibly();
                         var unused = send.apply(body).whenComplete((receipt, failure) -> {
                             if (failure == null) {
-                                judge.acked(name, body, System.currentTimeMillis());
+                                checker.acked(name, body, System.currentTimeMillis());
                             } else {
-                                judge.failed(name, failure.toString());
+                                checker.failed(name, failure.toString());
                             }
                             room.release();
                         });
@@ -202,16 +202,16 @@ final class MixedClientWorkload implements AutoCloseable {
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
                 String[] words = line.split("\t", -1);
                 switch (words[0]) {
-                    case "> acked" -> judge.acked(name, words[2], System.currentTimeMillis());
-                    case "> refused", "> failed" -> judge.failed(name, line);
-                    case "> got" -> judge.read(ConsumerType.CLASSIC, words[2]);
+                    case "> acked" -> checker.acked(name, words[2], System.currentTimeMillis());
+                    case "> refused", "> failed" -> checker.failed(name, line);
+                    case "> got" -> checker.read(ConsumerType.CLASSIC, words[2]);
                     case "> stopped" -> program.stopped = true;
                     default -> {} // Ignore output from the client library.
                 }
             }
         } catch (IOException e) {
             if (!program.stopped) {
-                judge.failed(name, "its output cannot be read: " + e);
+                checker.failed(name, "its output cannot be read: " + e);
             }
         }
     }

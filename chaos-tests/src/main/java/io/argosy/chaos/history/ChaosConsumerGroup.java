@@ -62,8 +62,8 @@ public enum ChaosConsumerGroup {
     }
 
     /** Returns whether this consumer group may receive messages of the given kind. */
-    boolean reads(ChaosMessageKind sort) {
-        return topic == sort.topic() && sort != ChaosMessageKind.PASSING;
+    boolean reads(ChaosMessageKind kind) {
+        return topic == kind.topic() && kind != ChaosMessageKind.PASSING;
     }
 
     /** Returns whether this consumer group's deliveries are known only at the end of the run. */
@@ -72,7 +72,7 @@ public enum ChaosConsumerGroup {
     }
 
     /** Returns whether this consumer group must receive every message of the given kind. */
-    boolean mustGet(ChaosMessageKind sort) {
-        return reads(sort) && this != SEEKING;
+    boolean mustGet(ChaosMessageKind kind) {
+        return reads(kind) && this != SEEKING;
     }
 }

@@ -97,20 +97,20 @@ final class FifoExclusivityChecker {
         closedNanos = Math.min(closedNanos, nowNanos);
     }
 
-    void check(MessageHistoryTable ledger, AnomalyCollector anomalies) {
+    void check(MessageHistoryTable table, AnomalyCollector anomalies) {
         Map<MessageGroupKey, List<ProcessingSpan>> lines = new HashMap<>();
         for (ProcessingSpan work : works) {
-            if (work.fromNanos < closedNanos && ledger.isFifo(work.copy.id)) {
+            if (work.fromNanos < closedNanos && table.isFifo(work.copy.id)) {
                 lines.computeIfAbsent(
-                                new MessageGroupKey(work.copy.group, ledger.messageGroup(work.copy.id)),
+                                new MessageGroupKey(work.copy.group, table.messageGroup(work.copy.id)),
                                 first -> new ArrayList<>())
                         .add(work);
             }
         }
-        lines.values().forEach(line -> check(line, ledger, anomalies));
+        lines.values().forEach(line -> check(line, table, anomalies));
     }
 
-    private void check(List<ProcessingSpan> line, MessageHistoryTable ledger, AnomalyCollector anomalies) {
+    private void check(List<ProcessingSpan> line, MessageHistoryTable table, AnomalyCollector anomalies) {
         line.sort(Comparator.comparingLong(work -> work.fromNanos));
         List<ProcessingSpan> inWork = new ArrayList<>();
         for (ProcessingSpan next : line) {
@@ -119,10 +119,10 @@ final class FifoExclusivityChecker {
                 if (!mayRedeliver(work, next.fromNanos)) {
                     anomalies.add(
                             GuaranteeViolation.AT_ONCE,
-                            ledger.text(next.copy.id) + " came to "
+                            table.text(next.copy.id) + " came to "
                                     + ChaosConsumerGroup.values()[next.copy.group].title()
                                     + " in client " + next.copy.client + " while client " + work.copy.client
-                                    + " worked on " + ledger.text(work.copy.id) + ", for "
+                                    + " worked on " + table.text(work.copy.id) + ", for "
                                     + (next.fromNanos - work.fromNanos) / 1_000_000 + " ms",
                             next.copy.id,
                             next.fromNanos / 1_000_000);

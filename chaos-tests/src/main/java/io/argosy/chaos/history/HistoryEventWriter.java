@@ -47,19 +47,19 @@ public final class HistoryEventWriter implements Closeable {
         }
     }
 
-    public synchronized void add(HistoryEvent fact) {
+    public synchronized void add(HistoryEvent event) {
         if (position == PART_BYTES) {
             nextPart();
         }
         part.order(ByteOrder.nativeOrder());
-        part.putLong(position + 8, fact.id());
-        part.putLong(position + 16, fact.offset());
-        part.putLong(position + 24, fact.beganNanos());
-        part.putLong(position + 32, fact.endedNanos());
-        part.putLong(position + 40, fact.millis());
+        part.putLong(position + 8, event.id());
+        part.putLong(position + 16, event.offset());
+        part.putLong(position + 24, event.beganNanos());
+        part.putLong(position + 32, event.endedNanos());
+        part.putLong(position + 40, event.millis());
         // Write the header word last, with release semantics: the reader takes it as the sign that the event is
         // complete.
-        long head = (long) fact.kind().ordinal() << 56 | (long) fact.which() << 48 | (fact.place() & 0xffff_ffffL);
+        long head = (long) event.kind().ordinal() << 56 | (long) event.which() << 48 | (event.place() & 0xffff_ffffL);
         WORDS.setRelease(part, position, head);
         position += FACT_BYTES;
     }

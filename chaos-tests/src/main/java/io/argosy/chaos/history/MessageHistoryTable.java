@@ -72,8 +72,8 @@ final class MessageHistoryTable {
          * canceled.
          */
         boolean mustBeDelivered(int index) {
-            RecordedSendOutcome fate = fate(index);
-            return fate == RecordedSendOutcome.STORED || (copies[index] > 0 && fate != RecordedSendOutcome.NEVER);
+            RecordedSendOutcome outcome = fate(index);
+            return outcome == RecordedSendOutcome.STORED || (copies[index] > 0 && outcome != RecordedSendOutcome.NEVER);
         }
 
         GroupDeliveries seenBy(int group) {

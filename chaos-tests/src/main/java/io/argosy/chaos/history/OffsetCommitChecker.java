@@ -21,16 +21,16 @@ final class OffsetCommitChecker {
 
     private final Map<GroupQueue, OffsetHistory> progress = new HashMap<>();
 
-    private OffsetHistory of(HistoryEvent fact) {
-        return progress.computeIfAbsent(new GroupQueue(fact.which(), fact.place()), first -> new OffsetHistory());
+    private OffsetHistory of(HistoryEvent event) {
+        return progress.computeIfAbsent(new GroupQueue(event.which(), event.place()), first -> new OffsetHistory());
     }
 
-    void committed(HistoryEvent fact) {
-        of(fact).commits.add(new TimedOffset(fact.endedNanos(), fact.offset()));
+    void committed(HistoryEvent event) {
+        of(event).commits.add(new TimedOffset(event.endedNanos(), event.offset()));
     }
 
-    void resumed(HistoryEvent fact) {
-        of(fact).resumes.add(new TimedOffset(fact.beganNanos(), fact.offset()));
+    void resumed(HistoryEvent event) {
+        of(event).resumes.add(new TimedOffset(event.beganNanos(), event.offset()));
     }
 
     /** @param millis converts a {@code nanoTime} value to milliseconds since the start of the run */

@@ -193,13 +193,13 @@ public final class FaultProxy implements AutoCloseable {
         }
     }
 
-    private void pump(Socket from, Socket to, Direction way, Direction opposite) {
+    private void pump(Socket from, Socket to, Direction direction, Direction opposite) {
         byte[] buffer = new byte[BUFFER_BYTES];
         try {
             InputStream in = from.getInputStream();
             OutputStream out = to.getOutputStream();
             for (int count = in.read(buffer); count >= 0; count = in.read(buffer)) {
-                way.pass(count);
+                direction.pass(count);
                 try {
                     out.write(buffer, 0, count);
                 } catch (IOException gone) {
@@ -209,7 +209,7 @@ public final class FaultProxy implements AutoCloseable {
                     // Half-open connection: discard the bytes sent to the closed end.
                 }
             }
-            way.awaitHealed();
+            direction.awaitHealed();
         } catch (IOException broken) {
             // The connection failed. The finally block closes both sockets.
         } catch (InterruptedException e) {

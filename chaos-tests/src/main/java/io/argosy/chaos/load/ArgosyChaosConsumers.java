@@ -37,7 +37,7 @@ final class ArgosyChaosConsumers implements AutoCloseable {
     private static final long SEEK_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private final ArgosyClient client;
-    private final DeliveryEventRecorder receiving;
+    private final DeliveryEventRecorder recorder;
     private final long reader;
     private final ExecutorService threads = Executors.newCachedThreadPool();
     private final List<PushConsumer> pushing = new ArrayList<>();
@@ -49,12 +49,12 @@ final class ArgosyChaosConsumers implements AutoCloseable {
      */
     ArgosyChaosConsumers(
             ArgosyClient client,
-            DeliveryEventRecorder receiving,
+            DeliveryEventRecorder recorder,
             int process,
             long seed,
             Set<ChaosConsumerGroup> groups) {
         this.client = client;
-        this.receiving = receiving;
+        this.recorder = recorder;
         this.reader = process;
         for (ChaosConsumerGroup group : groups) {
             Random random = new Random(seed ^ group.title().hashCode());
@@ -87,14 +87,14 @@ final class ArgosyChaosConsumers implements AutoCloseable {
                 .subscribe(group.topic().title())
                 .concurrency(group == ChaosConsumerGroup.ORDERED ? 16 : 4)
                 .listener(message -> {
-                    OptionalLong id = receiving.got(group, message.body(), 0);
+                    OptionalLong id = recorder.got(group, message.body(), 0);
                     synchronized (random) {
                         if (random.nextInt(failsOf) == 0) {
-                            id.ifPresent(known -> receiving.failed(group, known));
+                            id.ifPresent(known -> recorder.failed(group, known));
                             return ConsumeResult.FAILURE;
                         }
                     }
-                    id.ifPresent(known -> receiving.done(group, known));
+                    id.ifPresent(known -> recorder.done(group, known));
                     return ConsumeResult.SUCCESS;
                 })
                 .build());
@@ -130,7 +130,7 @@ final class ArgosyChaosConsumers implements AutoCloseable {
         List<ReceivedMessage> done = new ArrayList<>();
         List<Long> ids = new ArrayList<>();
         for (ReceivedMessage message : consumer.receive(32, INVISIBLE)) {
-            OptionalLong id = receiving.got(ChaosConsumerGroup.SIMPLE, message.body(), askedNanos);
+            OptionalLong id = recorder.got(ChaosConsumerGroup.SIMPLE, message.body(), askedNanos);
             if (id.isPresent() && random.nextInt(20) > 0) {
                 done.add(message);
                 ids.add(id.getAsLong());
@@ -140,8 +140,8 @@ final class ArgosyChaosConsumers implements AutoCloseable {
             long beganNanos = System.nanoTime();
             consumer.ack(done);
             long nowNanos = System.nanoTime();
-            ids.forEach(id ->
-                    receiving.add(HistoryEvent.acknowledged(ChaosConsumerGroup.SIMPLE, id, beganNanos, nowNanos)));
+            ids.forEach(
+                    id -> recorder.add(HistoryEvent.acknowledged(ChaosConsumerGroup.SIMPLE, id, beganNanos, nowNanos)));
         }
     }
 
@@ -177,8 +177,8 @@ final class ArgosyChaosConsumers implements AutoCloseable {
 
     private void got(ChaosConsumerGroup group, List<ReceivedMessage> messages) {
         for (ReceivedMessage message : messages) {
-            receiving.add(HistoryEvent.polled(group, reader, place(message.queue()), message.queueOffset()));
-            receiving.got(group, message.body(), 0);
+            recorder.add(HistoryEvent.polled(group, reader, place(message.queue()), message.queueOffset()));
+            recorder.got(group, message.body(), 0);
         }
     }
 
@@ -190,8 +190,8 @@ final class ArgosyChaosConsumers implements AutoCloseable {
         public void assigned(Set<QueueRef> queues) {
             for (QueueRef queue : queues) {
                 long offset = consumer[0].position(queue);
-                receiving.add(HistoryEvent.resumed(ChaosConsumerGroup.SHARED, place(queue), offset, askedNanos));
-                receiving.add(HistoryEvent.begins(ChaosConsumerGroup.SHARED, reader, place(queue), offset));
+                recorder.add(HistoryEvent.resumed(ChaosConsumerGroup.SHARED, place(queue), offset, askedNanos));
+                recorder.add(HistoryEvent.begins(ChaosConsumerGroup.SHARED, reader, place(queue), offset));
             }
         }
     }
@@ -232,7 +232,7 @@ final class ArgosyChaosConsumers implements AutoCloseable {
         for (QueueRef queue : consumer.assigned()) {
             long offset = consumer.position(queue);
             consumer.commit(queue, offset);
-            receiving.add(HistoryEvent.committed(ChaosConsumerGroup.SHARED, place(queue), offset, System.nanoTime()));
+            recorder.add(HistoryEvent.committed(ChaosConsumerGroup.SHARED, place(queue), offset, System.nanoTime()));
         }
     }
 
@@ -270,7 +270,7 @@ final class ArgosyChaosConsumers implements AutoCloseable {
         } else {
             consumer.seek(queue, offset);
         }
-        receiving.add(HistoryEvent.begins(ChaosConsumerGroup.SEEKING, reader, place(queue), offset));
+        recorder.add(HistoryEvent.begins(ChaosConsumerGroup.SEEKING, reader, place(queue), offset));
     }
 
     @Override

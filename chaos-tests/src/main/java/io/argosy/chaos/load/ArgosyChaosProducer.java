@@ -1,5 +1,11 @@
 package io.argosy.chaos.load;
 
+import static io.argosy.chaos.history.ChaosMessageKind.HALF;
+import static io.argosy.chaos.history.ChaosMessageKind.LATER;
+import static io.argosy.chaos.history.ChaosMessageKind.ORDERED;
+import static io.argosy.chaos.history.ChaosMessageKind.SEQUENCE;
+import static io.argosy.chaos.history.ChaosMessageKind.TOGETHER;
+
 import io.argosy.chaos.history.ChaosMessageKind;
 import io.argosy.chaos.history.ChaosTopic;
 import io.argosy.chaos.history.TestMessageBody;
@@ -41,13 +47,7 @@ final class ArgosyChaosProducer implements ChaosProducer {
 
     @Override
     public Set<ChaosMessageKind> sorts() {
-        return EnumSet.of(
-                ChaosMessageKind.ORDERED,
-                ChaosMessageKind.SEQUENCE,
-                ChaosMessageKind.LATER,
-                ChaosMessageKind.HALF,
-                ChaosMessageKind.TOGETHER,
-                ChaosMessageKind.FAILING);
+        return EnumSet.of(ORDERED, SEQUENCE, LATER, HALF, TOGETHER, ChaosMessageKind.FAILING);
     }
 
     private CompletableFuture<StoredLocation> send(ChaosTopic topic, Message message) {
@@ -69,11 +69,10 @@ final class ArgosyChaosProducer implements ChaosProducer {
 
     @Override
     public CompletableFuture<StoredLocation> toGroup(String messageGroup, byte[] body) {
-        return send(
-                ChaosTopic.SEQUENCES,
-                Message.builder(ChaosTopic.SEQUENCES.title(), body)
-                        .messageGroup(messageGroup)
-                        .build());
+        Message message = Message.builder(ChaosTopic.SEQUENCES.title(), body)
+                .messageGroup(messageGroup)
+                .build();
+        return send(ChaosTopic.SEQUENCES, message);
     }
 
     @Override

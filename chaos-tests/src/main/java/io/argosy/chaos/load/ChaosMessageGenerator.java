@@ -35,7 +35,7 @@ final class ChaosMessageGenerator implements AutoCloseable {
     private static final int TOGETHER_MAX = 4;
     private static final long SETTLE_SECONDS = 120;
 
-    private final ChaosProducer sending;
+    private final ChaosProducer client;
     private final int producer;
     private final HistoryEventWriter facts;
     private final Random random;
@@ -64,18 +64,18 @@ final class ChaosMessageGenerator implements AutoCloseable {
      * @param messageGroups the total number of message groups
      */
     ChaosMessageGenerator(
-            ChaosProducer sending,
+            ChaosProducer client,
             int producer,
             HistoryEventWriter facts,
             Random random,
             Set<ChaosMessageKind> wanted,
             int rate,
             int messageGroups) {
-        this.sending = sending;
+        this.client = client;
         this.producer = producer;
         this.facts = facts;
         this.random = random;
-        this.mix = mix(sending.sorts(), wanted);
+        this.mix = mix(client.sorts(), wanted);
         this.messageGroups = messageGroups;
         var unused =
                 pace.scheduleAtFixedRate(this::sendOrEnd, 0, TimeUnit.SECONDS.toNanos(1) / rate, TimeUnit.NANOSECONDS);
@@ -90,16 +90,16 @@ final class ChaosMessageGenerator implements AutoCloseable {
             return List.copyOf(wanted);
         }
         List<ChaosMessageKind> mix = new ArrayList<>();
-        for (ChaosMessageKind sort : possible) {
-            int share = switch (sort) {
+        for (ChaosMessageKind kind : possible) {
+            int share = switch (kind) {
                 case SEQUENCE -> 20;
                 case LATER, HALF -> 8;
                 case TOGETHER -> 5;
                 case FAILING -> 1;
                 case ORDERED, PLAIN, PASSING, STUCK, WAITING -> 0;
             };
-            for (int i = 0; i < share && wanted.contains(sort); i++) {
-                mix.add(sort);
+            for (int i = 0; i < share && wanted.contains(kind); i++) {
+                mix.add(kind);
             }
         }
         ChaosMessageKind plain =
@@ -121,29 +121,26 @@ final class ChaosMessageGenerator implements AutoCloseable {
     }
 
     private void send() {
-        ChaosMessageKind sort = mix.get(random.nextInt(mix.size()));
+        ChaosMessageKind kind = mix.get(random.nextInt(mix.size()));
         int size = 20 + random.nextInt(random.nextInt(50) == 0 ? 100_000 : 1_000);
-        switch (sort) {
+        switch (kind) {
             case ORDERED, PLAIN -> {
-                long id = begin(sort, 0, 0);
-                placed(
-                        id,
-                        sending.toQueue(producer % ChaosTopic.MAIN.queues(), TestMessageBody.of(id, size)),
-                        () -> {});
+                long id = begin(kind, 0, 0);
+                placed(id, client.toQueue(producer % ChaosTopic.MAIN.queues(), TestMessageBody.of(id, size)), () -> {});
             }
             case SEQUENCE -> {
                 int group = (sequences++ / MESSAGES_OF_GROUP + random.nextInt(GROUPS)) % messageGroups;
                 if (busy.add(group)) {
-                    long id = begin(sort, group, 0);
+                    long id = begin(kind, group, 0);
                     placed(
                             id,
-                            sending.toGroup(producer + "-" + group, TestMessageBody.of(id, size)),
+                            client.toGroup(producer + "-" + group, TestMessageBody.of(id, size)),
                             () -> busy.remove(group));
                 }
             }
             case FAILING -> {
-                long id = begin(sort, 0, 0);
-                placed(id, sending.toFail(TestMessageBody.of(id, size)), () -> {});
+                long id = begin(kind, 0, 0);
+                placed(id, client.toFail(TestMessageBody.of(id, size)), () -> {});
             }
             case LATER -> later(size);
             case HALF -> half(size);
@@ -152,23 +149,23 @@ final class ChaosMessageGenerator implements AutoCloseable {
         }
     }
 
-    private long begin(ChaosMessageKind sort, long tag, long dueMillis) {
+    private long begin(ChaosMessageKind kind, long tag, long dueMillis) {
         open.register();
         long id = (long) producer << 32 | next++;
-        facts.add(HistoryEvent.sent(id, sort, tag, System.nanoTime(), dueMillis));
+        facts.add(HistoryEvent.sent(id, kind, tag, System.nanoTime(), dueMillis));
         return id;
     }
 
     private void placed(long id, CompletableFuture<ChaosProducer.StoredLocation> send, Runnable done) {
-        ended(id, send, place -> stored(id, place), done);
+        ended(id, send, location -> stored(id, location), done);
     }
 
-    private void stored(long id, ChaosProducer.StoredLocation place) {
+    private void stored(long id, ChaosProducer.StoredLocation location) {
         long now = System.nanoTime();
         facts.add(
-                place.queue() < 0
+                location.queue() < 0
                         ? HistoryEvent.stored(id, now)
-                        : HistoryEvent.stored(id, place.queue(), place.offset(), now));
+                        : HistoryEvent.stored(id, location.queue(), location.offset(), now));
     }
 
     private <T> void ended(long id, CompletableFuture<T> call, Consumer<T> good, Runnable done) {
@@ -178,7 +175,7 @@ final class ChaosMessageGenerator implements AutoCloseable {
                 good.accept(result);
             } else {
                 facts.add(
-                        sending.isNotStored(failure) ? HistoryEvent.notStored(id, now) : HistoryEvent.unknown(id, now));
+                        client.isNotStored(failure) ? HistoryEvent.notStored(id, now) : HistoryEvent.unknown(id, now));
             }
             done.run();
             open.arriveAndDeregister();
@@ -191,7 +188,7 @@ final class ChaosMessageGenerator implements AutoCloseable {
         long id = begin(ChaosMessageKind.LATER, 0, due.toEpochMilli());
         ended(
                 id,
-                sending.later(due, TestMessageBody.of(id, size)),
+                client.later(due, TestMessageBody.of(id, size)),
                 waiting -> {
                     if (recalls) {
                         recall(id, waiting);
@@ -217,7 +214,7 @@ final class ChaosMessageGenerator implements AutoCloseable {
 
     private void half(int size) {
         long id = begin(ChaosMessageKind.HALF, 0, 0);
-        ended(id, sending.half(TestMessageBody.of(id, size)), half -> end(id, half), () -> {});
+        ended(id, client.half(TestMessageBody.of(id, size)), half -> end(id, half), () -> {});
     }
 
     private void end(long id, ChaosProducer.OpenTransaction half) {
@@ -244,7 +241,7 @@ final class ChaosMessageGenerator implements AutoCloseable {
             ids.add(id);
             bodies.add(TestMessageBody.of(id, size / count));
         }
-        CompletableFuture<List<ChaosProducer.StoredLocation>> send = sending.together(bodies);
+        CompletableFuture<List<ChaosProducer.StoredLocation>> send = client.together(bodies);
         for (int i = 0; i < count; i++) {
             int index = i;
             placed(ids.get(i), send.thenApply(places -> places.get(index)), () -> {});
@@ -273,6 +270,6 @@ final class ChaosMessageGenerator implements AutoCloseable {
     @Override
     public void close() {
         pace.shutdownNow();
-        sending.close();
+        client.close();
     }
 }

@@ -85,7 +85,7 @@ final class DeliveryEventRecorder {
         facts.add(HistoryEvent.failed(group, id, System.nanoTime()).by(client));
     }
 
-    void add(HistoryEvent fact) {
-        facts.add(fact);
+    void add(HistoryEvent event) {
+        facts.add(event);
     }
 }

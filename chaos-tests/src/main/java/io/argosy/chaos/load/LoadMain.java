@@ -91,19 +91,18 @@ public final class LoadMain implements Callable<Integer> {
     @SuppressWarnings("try") // The consumers run in the background until they are closed.
     public Integer call() throws Exception {
         try (HistoryEventWriter log = new HistoryEventWriter(facts)) {
-            DeliveryEventRecorder receiving = new DeliveryEventRecorder(log, number, patient);
+            DeliveryEventRecorder recorder = new DeliveryEventRecorder(log, number, patient);
             LongConsumer committing = id -> log.add(HistoryEvent.committing(id, System.nanoTime()));
             Set<ChaosConsumerGroup> joined = EnumSet.copyOf(groups);
             if (official) {
                 RocketMqGrpcClients client = new RocketMqGrpcClients(endpoints, true);
-                try (RocketMqChaosConsumers consumers = new RocketMqChaosConsumers(client, receiving, joined)) {
+                try (RocketMqChaosConsumers consumers = new RocketMqChaosConsumers(client, recorder, joined)) {
                     return send(new RocketMqChaosProducer(client, committing), log);
                 }
             }
             try (ArgosyClient client =
                             ArgosyClient.builder().endpoints(endpoints).build();
-                    ArgosyChaosConsumers consumers =
-                            new ArgosyChaosConsumers(client, receiving, number, seed, joined)) {
+                    ArgosyChaosConsumers consumers = new ArgosyChaosConsumers(client, recorder, number, seed, joined)) {
                 return send(new ArgosyChaosProducer(client, committing), log);
             }
         }

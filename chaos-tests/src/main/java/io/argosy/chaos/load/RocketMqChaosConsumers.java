@@ -35,14 +35,14 @@ final class RocketMqChaosConsumers implements AutoCloseable {
 
     private static final int RECEIVERS = 16;
 
-    private final DeliveryEventRecorder receiving;
+    private final DeliveryEventRecorder recorder;
     private final List<Closeable> consumers = new ArrayList<>();
     private final ExecutorService threads = Executors.newCachedThreadPool();
     private volatile boolean closed;
 
-    RocketMqChaosConsumers(RocketMqGrpcClients client, DeliveryEventRecorder receiving, Set<ChaosConsumerGroup> groups)
+    RocketMqChaosConsumers(RocketMqGrpcClients client, DeliveryEventRecorder recorder, Set<ChaosConsumerGroup> groups)
             throws ClientException {
-        this.receiving = receiving;
+        this.recorder = recorder;
         for (ChaosConsumerGroup group : groups) {
             if (group == ChaosConsumerGroup.OFFICIAL || group == ChaosConsumerGroup.OFFICIAL_ORDERED) {
                 MessageListener listener =
@@ -80,12 +80,12 @@ final class RocketMqChaosConsumers implements AutoCloseable {
 
     /** @param failsOf one in this many messages fails on its first delivery */
     private boolean isDone(ChaosConsumerGroup group, MessageView view, int failsOf) {
-        OptionalLong id = receiving.got(group, body(view), 0);
+        OptionalLong id = recorder.got(group, body(view), 0);
         if (view.getDeliveryAttempt() == 1 && view.getMessageId().hashCode() % failsOf == 0) {
-            id.ifPresent(known -> receiving.failed(group, known));
+            id.ifPresent(known -> recorder.failed(group, known));
             return false;
         }
-        id.ifPresent(known -> receiving.done(group, known));
+        id.ifPresent(known -> recorder.done(group, known));
         return true;
     }
 

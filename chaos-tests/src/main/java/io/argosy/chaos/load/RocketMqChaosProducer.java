@@ -1,5 +1,10 @@
 package io.argosy.chaos.load;
 
+import static io.argosy.chaos.history.ChaosMessageKind.HALF;
+import static io.argosy.chaos.history.ChaosMessageKind.LATER;
+import static io.argosy.chaos.history.ChaosMessageKind.PLAIN;
+import static io.argosy.chaos.history.ChaosMessageKind.SEQUENCE;
+
 import io.argosy.chaos.RocketMqGrpcClients;
 import io.argosy.chaos.history.ChaosMessageKind;
 import io.argosy.chaos.history.ChaosTopic;
@@ -47,12 +52,7 @@ final class RocketMqChaosProducer implements ChaosProducer {
 
     @Override
     public Set<ChaosMessageKind> sorts() {
-        return EnumSet.of(
-                ChaosMessageKind.PLAIN,
-                ChaosMessageKind.SEQUENCE,
-                ChaosMessageKind.LATER,
-                ChaosMessageKind.HALF,
-                ChaosMessageKind.FAILING);
+        return EnumSet.of(PLAIN, SEQUENCE, LATER, HALF, ChaosMessageKind.FAILING);
     }
 
     private CompletableFuture<StoredLocation> send(Message message) {

@@ -1,7 +1,8 @@
 package io.argosy.chaos.load;
 
+import static io.argosy.chaos.history.ChaosConsumerGroup.STUCK;
+
 import io.argosy.chaos.PollingWaiter;
-import io.argosy.chaos.history.ChaosConsumerGroup;
 import io.argosy.chaos.history.HistoryEventWriter;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.ArgosyException;
@@ -47,7 +48,7 @@ public final class StuckMain implements Callable<Integer> {
     private long stuck;
 
     @Option(names = "--way", required = true, description = "${COMPLETION-CANDIDATES}")
-    private ConsumerType way = ConsumerType.PUSH;
+    private ConsumerType type = ConsumerType.PUSH;
 
     @Option(names = "--dies", description = "Exit on that message instead of hanging")
     private boolean dies;
@@ -58,18 +59,17 @@ public final class StuckMain implements Callable<Integer> {
 
     @Override
     public Integer call() throws Exception {
-        DeliveryEventRecorder receiving = new DeliveryEventRecorder(new HistoryEventWriter(facts), number, false);
-        switch (way) {
+        DeliveryEventRecorder recorder = new DeliveryEventRecorder(new HistoryEventWriter(facts), number, false);
+        switch (type) {
             case PUSH -> {
-                var unused = client().pushConsumer(ChaosConsumerGroup.STUCK.title())
-                        .subscribe(ChaosConsumerGroup.STUCK.topic().title())
+                var unused = client().pushConsumer(STUCK.title())
+                        .subscribe(STUCK.topic().title())
                         .listener(message ->
-                                isDone(receiving, message.body()) ? ConsumeResult.SUCCESS : ConsumeResult.FAILURE)
+                                isDone(recorder, message.body()) ? ConsumeResult.SUCCESS : ConsumeResult.FAILURE)
                         .build();
             }
-            case OFFICIAL ->
-                RocketMqChaosConsumers.push(endpoints, ChaosConsumerGroup.STUCK, body -> isDone(receiving, body));
-            case SIMPLE -> new Thread(() -> receive(receiving), "receive").start();
+            case OFFICIAL -> RocketMqChaosConsumers.push(endpoints, STUCK, body -> isDone(recorder, body));
+            case SIMPLE -> new Thread(() -> receive(recorder), "receive").start();
         }
         while (System.in.read() >= 0) {
             // This process takes no commands and only waits for the end of its input.
@@ -81,12 +81,12 @@ public final class StuckMain implements Callable<Integer> {
         return ArgosyClient.builder().endpoints(endpoints).build();
     }
 
-    private void receive(DeliveryEventRecorder receiving) {
-        try (SimpleConsumer consumer = ArgosyChaosConsumers.simpleConsumer(client(), ChaosConsumerGroup.STUCK)) {
+    private void receive(DeliveryEventRecorder recorder) {
+        try (SimpleConsumer consumer = ArgosyChaosConsumers.simpleConsumer(client(), STUCK)) {
             while (true) {
                 try {
                     for (ReceivedMessage message : consumer.receive(32, INVISIBLE)) {
-                        if (isDone(receiving, message.body())) {
+                        if (isDone(recorder, message.body())) {
                             consumer.ack(message);
                         }
                     }
@@ -98,13 +98,13 @@ public final class StuckMain implements Callable<Integer> {
         }
     }
 
-    private boolean isDone(DeliveryEventRecorder receiving, byte[] body) {
-        OptionalLong id = receiving.got(ChaosConsumerGroup.STUCK, body, 0);
+    private boolean isDone(DeliveryEventRecorder recorder, byte[] body) {
+        OptionalLong id = recorder.got(STUCK, body, 0);
         if (id.isPresent() && id.getAsLong() == stuck) {
             PollingWaiter.pause(dies ? DIES_MILLIS : HOLDS_MILLIS);
             Runtime.getRuntime().halt(1);
         }
-        id.ifPresent(known -> receiving.done(ChaosConsumerGroup.STUCK, known));
+        id.ifPresent(known -> recorder.done(STUCK, known));
         return id.isPresent();
     }
 }

@@ -49,30 +49,30 @@ public final class Loads implements Callable<Integer> {
         printRow("load", "took s", "ended", "leaders", "heap MiB", "resident MiB", "what came of it");
         boolean good = true;
         boolean first = true;
-        for (StressWorkloadType heavy : one == null ? List.of(StressWorkloadType.values()) : List.of(one)) {
+        for (StressWorkloadType type : one == null ? List.of(StressWorkloadType.values()) : List.of(one)) {
             try (ProcessCluster cluster = own.cluster(Map.of("ARGOSY_JAVA_OPTS", HEAP))) {
                 if (!first) {
                     cluster.wipe();
                 }
                 first = false;
                 cluster.start();
-                good &= run(heavy, cluster);
+                good &= run(type, cluster);
             }
         }
         return good ? 0 : 1;
     }
 
-    private boolean run(StressWorkloadType heavy, ProcessCluster cluster) throws IOException, InterruptedException {
+    private boolean run(StressWorkloadType type, ProcessCluster cluster) throws IOException, InterruptedException {
         ReplicaProcessMonitor replicas = new ReplicaProcessMonitor(cluster);
         ExecutorService thread = Executors.newSingleThreadExecutor(task -> {
-            Thread worker = new Thread(task, heavy.name());
+            Thread worker = new Thread(task, type.name());
             worker.setDaemon(true);
             return worker;
         });
         long begunNanos = System.nanoTime();
         boolean done = false;
         String outcome;
-        Future<String> load = thread.submit(() -> heavy.load().run(cluster));
+        Future<String> load = thread.submit(() -> type.load().run(cluster));
         try {
             outcome = await(load, replicas, begunNanos + TimeUnit.MINUTES.toNanos(minutes));
             done = load.isDone() && !load.isCancelled();
@@ -84,7 +84,7 @@ public final class Loads implements Callable<Integer> {
         replicas.sample();
         long seconds = Duration.ofNanos(System.nanoTime() - begunNanos).toSeconds();
         String leaders = "+" + replicas.leaderChanges();
-        printRow(heavy, seconds, replicas.ended(), leaders, replicas.heapMib(), replicas.residentMib(), outcome);
+        printRow(type, seconds, replicas.ended(), leaders, replicas.heapMib(), replicas.residentMib(), outcome);
         return done && replicas.good();
     }
 

@@ -61,7 +61,7 @@ final class ManySubscriptionsWorkload implements StressWorkload {
     }
 
     private static Settings settings(int client, int topics) {
-        Subscription.Builder subscription =
+        var subscription =
                 Subscription.newBuilder().setGroup(Resource.newBuilder().setName("group-" + client));
         for (int i = 0; i < topics; i++) {
             subscription

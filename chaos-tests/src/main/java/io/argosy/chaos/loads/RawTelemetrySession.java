@@ -1,5 +1,7 @@
 package io.argosy.chaos.loads;
 
+import static io.grpc.stub.MetadataUtils.newAttachHeadersInterceptor;
+
 import io.argosy.proto.v2.HeartbeatRequest;
 import io.argosy.proto.v2.MessagingServiceGrpc;
 import io.argosy.proto.v2.MessagingServiceGrpc.MessagingServiceStub;
@@ -8,7 +10,6 @@ import io.argosy.proto.v2.TelemetryCommand;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
-import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -30,8 +31,7 @@ final class RawTelemetrySession implements AutoCloseable {
         channel = NettyChannelBuilder.forTarget(address).usePlaintext().build();
         Metadata headers = new Metadata();
         headers.put(CLIENT_ID, clientId);
-        stub = MessagingServiceGrpc.newStub(channel)
-                .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers));
+        stub = MessagingServiceGrpc.newStub(channel).withInterceptors(newAttachHeadersInterceptor(headers));
         heartbeat = HeartbeatRequest.newBuilder()
                 .setClientType(settings.getClientType())
                 .setGroup(settings.getSubscription().getGroup())

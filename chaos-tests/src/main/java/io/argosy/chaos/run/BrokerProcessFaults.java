@@ -1,58 +1,59 @@
 package io.argosy.chaos.run;
 
+import static io.argosy.chaos.run.ChaosFault.Kind.KILL;
+import static io.argosy.chaos.run.ChaosFault.Kind.PAUSE;
+import static io.argosy.chaos.run.ChaosFault.Kind.POWER;
+
 import io.argosy.chaos.PollingWaiter;
-import io.argosy.chaos.run.ChaosFault.Kind;
 import java.util.List;
 
 /** Faults that kill or suspend broker processes. With {@code PowerLossDisk}, a kill simulates a power failure. */
 final class BrokerProcessFaults {
 
     static final ChaosFault KILL_LEADER =
-            new ChaosFault("kill -9 of the leader", Kind.KILL, arena -> killAndRestart(arena, arena.leader()));
+            new ChaosFault("kill -9 of the leader", KILL, context -> killAndRestart(context, context.leader()));
 
     static final ChaosFault KILL_FOLLOWER =
-            new ChaosFault("kill -9 of a follower", Kind.KILL, arena -> killAndRestart(arena, arena.follower()));
+            new ChaosFault("kill -9 of a follower", KILL, context -> killAndRestart(context, context.follower()));
 
-    static final ChaosFault KILL_ALL =
-            new ChaosFault("kill -9 of all replicas", Kind.KILL, BrokerProcessFaults::stopAll);
+    static final ChaosFault KILL_ALL = new ChaosFault("kill -9 of all replicas", KILL, BrokerProcessFaults::stopAll);
 
     static final ChaosFault POWER_OF_LEADER =
-            new ChaosFault("the leader's machine loses its power", Kind.POWER, KILL_LEADER.action());
+            new ChaosFault("the leader's machine loses its power", POWER, KILL_LEADER.action());
 
     static final ChaosFault POWER_OF_TWO =
-            new ChaosFault("the leader and another one lose their power", Kind.POWER, arena -> {
-                int leader = arena.leader();
-                int other = arena.followers(leader).get(0);
-                arena.cluster().kill(leader);
-                arena.cluster().kill(other);
-                arena.cluster().restart(other);
-                arena.cluster().restart(leader);
+            new ChaosFault("the leader and another one lose their power", POWER, context -> {
+                int leader = context.leader();
+                int other = context.followers(leader).get(0);
+                context.cluster().kill(leader);
+                context.cluster().kill(other);
+                context.cluster().restart(other);
+                context.cluster().restart(leader);
             });
 
     static final ChaosFault POWER_OF_ALL =
-            new ChaosFault("all machines lose their power at once", Kind.POWER, BrokerProcessFaults::stopAll);
+            new ChaosFault("all machines lose their power at once", POWER, BrokerProcessFaults::stopAll);
 
-    static final ChaosFault PAUSE_LEADER = new ChaosFault("SIGSTOP of the leader", Kind.PAUSE, arena -> {
-        int leader = arena.leader();
-        arena.cluster().pause(leader);
+    static final ChaosFault PAUSE_LEADER = new ChaosFault("SIGSTOP of the leader", PAUSE, context -> {
+        int leader = context.leader();
+        context.cluster().pause(leader);
         try {
-            arena.sustainFault();
-            arena.requireDeposed(leader);
+            context.sustainFault();
+            context.requireDeposed(leader);
         } finally {
-            arena.cluster().resume(leader);
+            context.cluster().resume(leader);
         }
     });
 
-    static final ChaosFault HICCUPS =
-            new ChaosFault("the leader stops for 50 to 300 ms, ten times", Kind.PAUSE, arena -> {
-                int leader = arena.leader();
-                for (int i = 0; i < 10; i++) {
-                    arena.cluster().pause(leader);
-                    PollingWaiter.pause(50 + arena.random().nextInt(250));
-                    arena.cluster().resume(leader);
-                    PollingWaiter.pause(100);
-                }
-            });
+    static final ChaosFault HICCUPS = new ChaosFault("the leader stops for 50 to 300 ms, ten times", PAUSE, context -> {
+        int leader = context.leader();
+        for (int i = 0; i < 10; i++) {
+            context.cluster().pause(leader);
+            PollingWaiter.pause(50 + context.random().nextInt(250));
+            context.cluster().resume(leader);
+            PollingWaiter.pause(100);
+        }
+    });
 
     /**
      * Suspends one follower while the other two replicas commit entries, and then simulates a power failure of the
@@ -60,35 +61,33 @@ final class BrokerProcessFaults {
      * follower.
      */
     static final ChaosFault SPLIT_BRAIN = new ChaosFault(
-            "one stands still, the leader loses its power, and those two go on without the third",
-            Kind.POWER,
-            arena -> {
-                int leader = arena.leader();
-                List<Integer> others = arena.followers(leader);
+            "one stands still, the leader loses its power, and those two go on without the third", POWER, context -> {
+                int leader = context.leader();
+                List<Integer> others = context.followers(leader);
                 int behind = others.get(0);
                 int complete = others.get(1);
-                arena.cluster().pause(behind);
-                arena.sustainFault();
-                arena.cluster().kill(leader);
-                arena.cluster().pause(complete);
-                arena.cluster().resume(behind);
+                context.cluster().pause(behind);
+                context.sustainFault();
+                context.cluster().kill(leader);
+                context.cluster().pause(complete);
+                context.cluster().resume(behind);
                 try {
-                    arena.cluster().restart(leader);
-                    arena.sustainFault();
+                    context.cluster().restart(leader);
+                    context.sustainFault();
                 } finally {
-                    arena.cluster().resume(complete);
+                    context.cluster().resume(complete);
                 }
             });
 
     private BrokerProcessFaults() {}
 
-    private static void stopAll(FaultInjectionContext arena) {
-        arena.cluster().script("kill", "all");
-        arena.cluster().script("restart", "all");
+    private static void stopAll(FaultInjectionContext context) {
+        context.cluster().script("kill", "all");
+        context.cluster().script("restart", "all");
     }
 
-    private static void killAndRestart(FaultInjectionContext arena, int replica) {
-        arena.cluster().kill(replica);
-        arena.cluster().restart(replica);
+    private static void killAndRestart(FaultInjectionContext context, int replica) {
+        context.cluster().kill(replica);
+        context.cluster().restart(replica);
     }
 }

@@ -27,6 +27,6 @@ record ChaosFault(String name, Kind kind, Action action) {
 
     /** Injects and heals a fault. */
     interface Action {
-        void run(FaultInjectionContext arena);
+        void run(FaultInjectionContext context);
     }
 }

@@ -69,7 +69,7 @@ final class ChaosRunExecutor {
     private final Optional<ProcessCluster> earlier;
     private final ClusterLinkProxies links;
     private final HistoryFileTailer observer;
-    private final RunOptions orders;
+    private final RunOptions options;
     private final ChaosScenario scenario;
     private final PrintStream out;
     private final List<InjectedFaultResult> struck = new ArrayList<>();
@@ -89,14 +89,14 @@ final class ChaosRunExecutor {
             Optional<ProcessCluster> earlier,
             ClusterLinkProxies links,
             HistoryFileTailer observer,
-            RunOptions orders,
+            RunOptions options,
             PrintStream out) {
         this.cluster = cluster;
         this.earlier = earlier;
         this.links = links;
         this.observer = observer;
-        this.orders = orders;
-        this.scenario = orders.scenario;
+        this.options = options;
+        this.scenario = options.scenario;
         this.out = out;
         this.members = new ClusterMembers(cluster.nodes());
     }
@@ -107,15 +107,15 @@ final class ChaosRunExecutor {
         createTopics();
         Set<ChaosConsumerGroup> groups = EnumSet.copyOf(scenario.groups());
         Optional<NodeJsClientScripts> node = Optional.empty();
-        if (groups.contains(ChaosConsumerGroup.NODE_ORDERED) && NodeJsClientScripts.canRun(orders.home)) {
-            node = Optional.of(NodeJsClientScripts.install(orders.home));
+        if (groups.contains(ChaosConsumerGroup.NODE_ORDERED) && NodeJsClientScripts.canRun(options.home)) {
+            node = Optional.of(NodeJsClientScripts.install(options.home));
         } else if (groups.removeAll(Set.of(ChaosConsumerGroup.NODE_ORDERED, ChaosConsumerGroup.NODE_SIMPLE))) {
             out.println("without the official client for Node.js: it needs Node.js, npm and the source tree");
         }
         ChaosClientProcesses.WorkloadConfig work = new ChaosClientProcesses.WorkloadConfig(
                 cluster.endpoints(),
-                orders.rate,
-                orders.seed,
+                options.rate,
+                options.seed,
                 scenario.sorts(),
                 groups,
                 scenario.ownClients(),
@@ -135,19 +135,18 @@ final class ChaosRunExecutor {
                         ArgosyClient.builder().endpoints(cluster.endpoints()).build();
                 LeaderElectionMonitor elections = new LeaderElectionMonitor(cluster, members, observer.history());
                 FinalQueueReader reading = new FinalQueueReader(client, observer.history(), scenario.trims())) {
-            try (ChaosClientProcesses clients =
-                    new ChaosClientProcesses(cluster.folder().toAbsolutePath(), work, observer)) {
-                FaultInjectionContext arena = new FaultInjectionContext(
-                        cluster, members, links, clients, observer, client, new Random(orders.seed), groups);
+            try (var clients = new ChaosClientProcesses(cluster.folder().toAbsolutePath(), work, observer)) {
+                FaultInjectionContext context = new FaultInjectionContext(
+                        cluster, members, links, clients, observer, client, new Random(options.seed), groups);
 
                 if (clients.count() == 0) {
                     throw new IllegalStateException("this scenario needs the official client");
                 }
                 awaitBegin(client, clients, groups);
                 strike(
-                        new ChaosFaultSchedule(scenario.strikes(cluster, earlier), orders.seed, scenario.isMixed()),
-                        arena);
-                scenario.last(cluster).ifPresent(strike -> strike(strike, arena));
+                        new ChaosFaultSchedule(scenario.strikes(cluster, earlier), options.seed, scenario.isMixed()),
+                        context);
+                scenario.last(cluster).ifPresent(fault -> strike(fault, context));
                 clients.settle();
                 awaitDeliveries(groups, reading);
                 clients.requireAlive();
@@ -173,7 +172,7 @@ final class ChaosRunExecutor {
                 wrong.map(problem -> problem + "; ").orElse("") + LogComparison.of(cluster, members.get(), committed);
         return new ChaosRunResult(
                 scenario,
-                orders.seed,
+                options.seed,
                 ranSeconds,
                 List.copyOf(struck),
                 history.finish(groups, brokenOff.isEmpty()),
@@ -223,13 +222,13 @@ final class ChaosRunExecutor {
         if (!PollingWaiter.waitUntil(START, () -> knows(client, ChaosTopic.MAIN))
                 || !PollingWaiter.waitUntil(START, () -> {
                     clients.requireAlive();
-                    return observer.hasAcksSince(beganNanos, orders.rate / 5);
+                    return observer.hasAcksSince(beganNanos, options.rate / 5);
                 })) {
             throw new IllegalStateException("the clients did not begin to send");
         }
         // Ignore a timeout here: consumer lag violates no guarantee.
         boolean unused =
-                PollingWaiter.waitUntil(SHORT_DELIVERY, () -> awaited(groups) < NORMAL_LAG_SECONDS * orders.rate);
+                PollingWaiter.waitUntil(SHORT_DELIVERY, () -> awaited(groups) < NORMAL_LAG_SECONDS * options.rate);
     }
 
     /** Waits until all replicas reach the highest commit index, and returns that index. */
@@ -279,13 +278,13 @@ final class ChaosRunExecutor {
 
     /** Waits for the outstanding deliveries. The final check reports those still missing after the timeout. */
     private void awaitDeliveries(Set<ChaosConsumerGroup> groups, FinalQueueReader reading) {
-        Duration limit = orders.patient ? DELIVERY : SHORT_DELIVERY;
+        Duration limit = options.patient ? DELIVERY : SHORT_DELIVERY;
         ChaosHistoryChecker history = observer.history();
         boolean unused = awaitBacklog(groups, limit);
         if (scenario.sorts().contains(ChaosMessageKind.HALF)) {
             // Status checks resolve the transactions of producers that were killed.
             boolean over = PollingWaiter.waitUntil(limit, () -> openTransactions() == 0);
-            if (!over && orders.patient) {
+            if (!over && options.patient) {
                 wrong = Optional.of("UNDECIDED transactions are left");
             }
         }
@@ -326,55 +325,55 @@ final class ChaosRunExecutor {
                 .size();
     }
 
-    private void strike(ChaosFaultSchedule plan, FaultInjectionContext arena) {
-        long endNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(orders.seconds);
+    private void strike(ChaosFaultSchedule plan, FaultInjectionContext context) {
+        long endNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(options.seconds);
         int each = plan.size();
         while (System.nanoTime() - endNanos < 0 || struck.size() < each) {
-            ChaosFault strike = plan.next();
-            strike(strike, arena);
+            ChaosFault fault = plan.next();
+            strike(fault, context);
             PollingWaiter.pause(plan.restMillis() + scenario.calmMillis());
         }
     }
 
-    private void strike(ChaosFault strike, FaultInjectionContext arena) {
-        int leader = arena.leader();
+    private void strike(ChaosFault fault, FaultInjectionContext context) {
+        int leader = context.leader();
         long beganNanos = System.nanoTime();
         Optional<String> idle = Optional.empty();
         long healedNanos;
         try {
             try {
-                strike.action().run(arena);
+                fault.action().run(context);
             } catch (IneffectiveFaultException e) {
                 idle = Optional.of(String.valueOf(e.getMessage()));
             }
             healedNanos = System.nanoTime();
             long fromNanos = healedNanos;
             PollingWaiter.await("messages are acknowledged again", () -> {
-                arena.clients().requireAlive();
-                return observer.hasAcksSince(fromNanos, orders.rate / 20);
+                context.clients().requireAlive();
+                return observer.hasAcksSince(fromNanos, options.rate / 20);
             });
-            arena.members().forEach(arena::awaitReady);
+            context.members().forEach(context::awaitReady);
         } catch (RuntimeException e) {
-            struck.add(struck(strike, beganNanos, System.nanoTime(), false, idle));
-            throw new IllegalStateException(strike.name() + ": " + e.getMessage(), e);
+            struck.add(struck(fault, beganNanos, System.nanoTime(), false, idle));
+            throw new IllegalStateException(fault.name() + ": " + e.getMessage(), e);
         }
         observer.catchUp();
         observer.history().faulty(beganNanos - IN_FLIGHT_NANOS, System.nanoTime() + IN_FLIGHT_NANOS);
-        InjectedFaultResult done = struck(strike, beganNanos, healedNanos, arena.leader() != leader, idle);
+        InjectedFaultResult done = struck(fault, beganNanos, healedNanos, context.leader() != leader, idle);
         struck.add(done);
         out.printf(
                 Locale.ROOT,
                 "  %3d  %5d s  %-72s longest gap %s  %,11d acknowledged%s%n",
                 struck.size(),
                 done.beginMillis() / 1000,
-                strike.name(),
+                fault.name(),
                 ChaosTextReport.words(done.gapMillis()),
                 observer.acknowledged(),
                 idle.map(why -> "  NO EFFECT: " + why).orElse(""));
     }
 
     private InjectedFaultResult struck(
-            ChaosFault strike, long beganNanos, long healedNanos, boolean newLeader, Optional<String> idle) {
+            ChaosFault fault, long beganNanos, long healedNanos, boolean newLeader, Optional<String> idle) {
         Map<ClientLibrary, Long> gaps = new EnumMap<>(ClientLibrary.class);
         for (ClientLibrary library : ClientLibrary.values()) {
             if (observer.acks(library).count() > 0) {
@@ -384,6 +383,6 @@ final class ChaosRunExecutor {
         }
         ChaosHistoryChecker history = observer.history();
         return new InjectedFaultResult(
-                strike, history.millis(beganNanos), history.millis(healedNanos), gaps, newLeader, idle);
+                fault, history.millis(beganNanos), history.millis(healedNanos), gaps, newLeader, idle);
     }
 }

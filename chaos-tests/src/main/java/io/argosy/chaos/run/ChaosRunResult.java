@@ -78,10 +78,7 @@ record ChaosRunResult(
     private static WriteGapStats gaps(List<Long> millis) {
         List<Long> sorted = millis.stream().sorted().toList();
         int count = sorted.size();
-        return new WriteGapStats(
-                count,
-                sorted.get((count - 1) / 2),
-                sorted.get((int) Math.ceil(count * 0.99) - 1),
-                sorted.get(count - 1));
+        long p99 = sorted.get((int) Math.ceil(count * 0.99) - 1);
+        return new WriteGapStats(count, sorted.get((count - 1) / 2), p99, sorted.get(count - 1));
     }
 }

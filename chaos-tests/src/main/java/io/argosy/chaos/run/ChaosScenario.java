@@ -1,5 +1,35 @@
 package io.argosy.chaos.run;
 
+import static io.argosy.chaos.history.ChaosConsumerGroup.NODE_ORDERED;
+import static io.argosy.chaos.history.ChaosConsumerGroup.NODE_SIMPLE;
+import static io.argosy.chaos.history.ChaosConsumerGroup.OFFICIAL_ORDERED;
+import static io.argosy.chaos.history.ChaosConsumerGroup.OFFICIAL_SIMPLE;
+import static io.argosy.chaos.run.BrokerProcessFaults.HICCUPS;
+import static io.argosy.chaos.run.BrokerProcessFaults.KILL_ALL;
+import static io.argosy.chaos.run.BrokerProcessFaults.KILL_FOLLOWER;
+import static io.argosy.chaos.run.BrokerProcessFaults.KILL_LEADER;
+import static io.argosy.chaos.run.BrokerProcessFaults.PAUSE_LEADER;
+import static io.argosy.chaos.run.BrokerProcessFaults.POWER_OF_ALL;
+import static io.argosy.chaos.run.BrokerProcessFaults.POWER_OF_LEADER;
+import static io.argosy.chaos.run.BrokerProcessFaults.POWER_OF_TWO;
+import static io.argosy.chaos.run.ClientFaults.KILL_CLIENT;
+import static io.argosy.chaos.run.ClientFaults.PAUSE_CLIENT;
+import static io.argosy.chaos.run.ClientFaults.ZOMBIE;
+import static io.argosy.chaos.run.DiskAndClockFaults.BROKEN_DISK;
+import static io.argosy.chaos.run.DiskAndClockFaults.BROKEN_DISK_OF_FOLLOWER;
+import static io.argosy.chaos.run.DiskAndClockFaults.CLOCK_AHEAD;
+import static io.argosy.chaos.run.DiskAndClockFaults.CLOCK_BEHIND;
+import static io.argosy.chaos.run.DiskAndClockFaults.FLIPPED_BITS;
+import static io.argosy.chaos.run.DiskAndClockFaults.FLIPPED_BITS_AT_REST;
+import static io.argosy.chaos.run.DiskAndClockFaults.FULL_DISK;
+import static io.argosy.chaos.run.DiskAndClockFaults.HANG_DISK;
+import static io.argosy.chaos.run.DiskAndClockFaults.READ_ONLY_DISK;
+import static io.argosy.chaos.run.DiskAndClockFaults.SLOW_DISK;
+import static io.argosy.chaos.run.RaftGroupFaults.GROW_AND_SHRINK;
+import static io.argosy.chaos.run.RaftGroupFaults.REPLACE_DEAD;
+import static io.argosy.chaos.run.RaftGroupFaults.REPLACE_LEADER;
+import static io.argosy.chaos.run.RaftGroupFaults.TRANSFER_STORM;
+
 import io.argosy.chaos.ProcessCluster;
 import io.argosy.chaos.faulty.FaultyBroker;
 import io.argosy.chaos.history.ChaosConsumerGroup;
@@ -99,17 +129,8 @@ enum ChaosScenario {
         return switch (this) {
             case S9 -> EnumSet.of(ChaosConsumerGroup.SIMPLE, ChaosConsumerGroup.PUSHED, ChaosConsumerGroup.OFFICIAL);
             case S11 -> EnumSet.of(ChaosConsumerGroup.SIMPLE);
-            case S14 ->
-                EnumSet.of(
-                        ChaosConsumerGroup.OFFICIAL_ORDERED,
-                        ChaosConsumerGroup.OFFICIAL_SIMPLE,
-                        ChaosConsumerGroup.NODE_ORDERED,
-                        ChaosConsumerGroup.NODE_SIMPLE);
-            default ->
-                EnumSet.complementOf(EnumSet.of(
-                        ChaosConsumerGroup.OFFICIAL_SIMPLE,
-                        ChaosConsumerGroup.NODE_ORDERED,
-                        ChaosConsumerGroup.NODE_SIMPLE));
+            case S14 -> EnumSet.of(OFFICIAL_ORDERED, OFFICIAL_SIMPLE, NODE_ORDERED, NODE_SIMPLE);
+            default -> EnumSet.complementOf(EnumSet.of(OFFICIAL_SIMPLE, NODE_ORDERED, NODE_SIMPLE));
         };
     }
 
@@ -143,19 +164,14 @@ enum ChaosScenario {
      */
     List<ChaosFault> strikes(ProcessCluster now, Optional<ProcessCluster> earlier) {
         return switch (this) {
-            case S1 ->
-                List.of(
-                        BrokerProcessFaults.KILL_LEADER,
-                        NetworkFaults.ISOLATE_LEADER,
-                        BrokerProcessFaults.PAUSE_LEADER,
-                        BrokerProcessFaults.KILL_ALL);
+            case S1 -> List.of(KILL_LEADER, NetworkFaults.ISOLATE_LEADER, PAUSE_LEADER, KILL_ALL);
             case S2 ->
                 List.of(
-                        BrokerProcessFaults.KILL_LEADER,
-                        BrokerProcessFaults.KILL_FOLLOWER,
-                        BrokerProcessFaults.KILL_ALL,
-                        BrokerProcessFaults.PAUSE_LEADER,
-                        BrokerProcessFaults.HICCUPS,
+                        KILL_LEADER,
+                        KILL_FOLLOWER,
+                        KILL_ALL,
+                        PAUSE_LEADER,
+                        HICCUPS,
                         NetworkFaults.ISOLATE_LEADER,
                         NetworkFaults.DEAF_LEADER,
                         NetworkFaults.MUTE_LEADER,
@@ -167,50 +183,26 @@ enum ChaosScenario {
                         NetworkFaults.NARROW_PEERS,
                         NetworkFaults.HALF_OPEN,
                         RaftGroupFaults.TRANSFER,
-                        ClientFaults.KILL_CLIENT,
-                        ClientFaults.PAUSE_CLIENT,
+                        KILL_CLIENT,
+                        PAUSE_CLIENT,
                         new TopicLifecycleFaults().createAndDelete());
-            case S3 ->
-                List.of(
-                        BrokerProcessFaults.POWER_OF_LEADER,
-                        BrokerProcessFaults.POWER_OF_TWO,
-                        BrokerProcessFaults.POWER_OF_ALL);
+            case S3 -> List.of(POWER_OF_LEADER, POWER_OF_TWO, POWER_OF_ALL);
             case S4 ->
                 List.of(
-                        DiskAndClockFaults.HANG_DISK,
-                        DiskAndClockFaults.SLOW_DISK,
-                        DiskAndClockFaults.BROKEN_DISK,
-                        DiskAndClockFaults.BROKEN_DISK_OF_FOLLOWER,
-                        DiskAndClockFaults.READ_ONLY_DISK,
-                        DiskAndClockFaults.FULL_DISK,
-                        DiskAndClockFaults.FLIPPED_BITS,
-                        DiskAndClockFaults.FLIPPED_BITS_AT_REST);
-            case S5 ->
-                List.of(
-                        RaftGroupFaults.REPLACE_DEAD,
-                        RaftGroupFaults.REPLACE_LEADER,
-                        RaftGroupFaults.GROW_AND_SHRINK,
-                        BrokerProcessFaults.KILL_LEADER,
-                        BrokerProcessFaults.PAUSE_LEADER);
+                        HANG_DISK,
+                        SLOW_DISK,
+                        BROKEN_DISK,
+                        BROKEN_DISK_OF_FOLLOWER,
+                        READ_ONLY_DISK,
+                        FULL_DISK,
+                        FLIPPED_BITS,
+                        FLIPPED_BITS_AT_REST);
+            case S5 -> List.of(REPLACE_DEAD, REPLACE_LEADER, GROW_AND_SHRINK, KILL_LEADER, PAUSE_LEADER);
             case S6 -> List.of(BrokerProcessFaults.SPLIT_BRAIN);
-            case S7 ->
-                List.of(
-                        ClientFaults.ZOMBIE,
-                        ClientFaults.KILL_CLIENT,
-                        DiskAndClockFaults.CLOCK_AHEAD,
-                        DiskAndClockFaults.CLOCK_BEHIND,
-                        BrokerProcessFaults.KILL_LEADER,
-                        NetworkFaults.DEAF_LEADER);
+            case S7 -> List.of(ZOMBIE, KILL_CLIENT, CLOCK_AHEAD, CLOCK_BEHIND, KILL_LEADER, NetworkFaults.DEAF_LEADER);
             case S8 -> {
                 List<ChaosFault> all = new ArrayList<>(S2.strikes(now, earlier));
-                all.addAll(List.of(
-                        DiskAndClockFaults.HANG_DISK,
-                        DiskAndClockFaults.SLOW_DISK,
-                        DiskAndClockFaults.BROKEN_DISK,
-                        DiskAndClockFaults.FULL_DISK,
-                        DiskAndClockFaults.CLOCK_AHEAD,
-                        RaftGroupFaults.TRANSFER_STORM,
-                        ClientFaults.ZOMBIE));
+                all.addAll(List.of(HANG_DISK, SLOW_DISK, BROKEN_DISK, FULL_DISK, CLOCK_AHEAD, TRANSFER_STORM, ZOMBIE));
                 yield all;
             }
             case S9 -> {
@@ -225,24 +217,24 @@ enum ChaosScenario {
             case S10 -> List.of(CompoundFaults.SILENCE);
             case S11 ->
                 List.of(
-                        BrokerProcessFaults.KILL_LEADER,
-                        BrokerProcessFaults.PAUSE_LEADER,
+                        KILL_LEADER,
+                        PAUSE_LEADER,
                         NetworkFaults.ISOLATE_LEADER,
                         NetworkFaults.DEAF_LEADER,
-                        DiskAndClockFaults.HANG_DISK,
+                        HANG_DISK,
                         RaftGroupFaults.TRANSFER);
             case S12 ->
                 List.of(CompoundFaults.MAJORITY_FROZEN, CompoundFaults.MAJORITY_BROKEN, CompoundFaults.MAJORITY_WIPED);
-            case S14 -> List.of(BrokerProcessFaults.KILL_LEADER);
+            case S14 -> List.of(KILL_LEADER);
             case S13 ->
                 List.of(
-                        BrokerProcessFaults.KILL_LEADER,
+                        KILL_LEADER,
                         PoisonMessageFaults.MOVED,
-                        BrokerProcessFaults.KILL_LEADER,
+                        KILL_LEADER,
                         PoisonMessageFaults.PUSHED,
                         RaftGroupFaults.TRANSFER,
-                        ClientFaults.KILL_CLIENT,
-                        BrokerProcessFaults.KILL_LEADER,
+                        KILL_CLIENT,
+                        KILL_LEADER,
                         PoisonMessageFaults.RECEIVED,
                         DiskAndClockFaults.CLOCK_OF_FOLLOWER);
         };

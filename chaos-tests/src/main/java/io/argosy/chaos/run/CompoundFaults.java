@@ -30,83 +30,83 @@ final class CompoundFaults {
      * even though nothing new is sent.
      */
     static final ChaosFault SILENCE =
-            new ChaosFault("the leader dies with entries of its own, and nothing is sent", Kind.KILL, arena -> {
-                int leader = arena.leader();
-                List<Direction> ways = arena.links().fromReplica(leader);
+            new ChaosFault("the leader dies with entries of its own, and nothing is sent", Kind.KILL, context -> {
+                int leader = context.leader();
+                List<Direction> ways = context.links().fromReplica(leader);
                 ways.forEach(Direction::hold);
                 PollingWaiter.pause(UNCOMMITTED_MILLIS);
-                arena.clients().setPaused(true);
+                context.clients().setPaused(true);
                 try {
-                    arena.cluster().kill(leader);
+                    context.cluster().kill(leader);
                     // Reset the connections to discard the blocked bytes.
-                    int unused = arena.links().resetPeers();
+                    int unused = context.links().resetPeers();
                     ways.forEach(Direction::heal);
                     if (!PollingWaiter.waitUntil(
-                            FAILOVER, () -> arena.findLeader().isPresent())) {
+                            FAILOVER, () -> context.findLeader().isPresent())) {
                         throw new IllegalStateException("no new leader within " + FAILOVER.toSeconds() + " s");
                     }
-                    HistoryFileTailer observer = arena.observer();
+                    HistoryFileTailer observer = context.observer();
                     if (!PollingWaiter.waitUntil(AGAIN, () -> {
                         observer.catchUp();
-                        return observer.history().awaited(arena.groups()) == 0;
+                        return observer.history().awaited(context.groups()) == 0;
                     })) {
                         throw new IllegalStateException("without new messages the old ones are not delivered: "
-                                + observer.history().awaited(arena.groups()) + " are missing");
+                                + observer.history().awaited(context.groups()) + " are missing");
                     }
                 } finally {
-                    arena.clients().setPaused(false);
+                    context.clients().setPaused(false);
                 }
-                arena.cluster().restart(leader);
+                context.cluster().restart(leader);
             });
 
     /** Empties the disks of a majority. The Raft group must not accept writes without its earlier data. */
     static final ChaosFault MAJORITY_WIPED =
-            new ChaosFault("two of three disks are empty after a loss of power", Kind.BEYOND, arena -> {
-                List<Integer> lost = arena.followers(arena.leader());
-                arena.cluster().script("kill", "all");
-                lost.forEach(replica -> move(arena.cluster().replicaFolder(replica), "", ".aside"));
+            new ChaosFault("two of three disks are empty after a loss of power", Kind.BEYOND, context -> {
+                List<Integer> lost = context.followers(context.leader());
+                context.cluster().script("kill", "all");
+                lost.forEach(replica -> move(context.cluster().replicaFolder(replica), "", ".aside"));
                 // Start the replicas in the background: they never become ready, so the script blocks.
                 List<CompletableFuture<?>> starts = new ArrayList<>();
-                for (int replica : arena.members()) {
+                for (int replica : context.members()) {
                     starts.add(CompletableFuture.supplyAsync(
-                            () -> arena.cluster().scriptResult("restart", Integer.toString(replica))));
+                            () -> context.cluster().scriptResult("restart", Integer.toString(replica))));
                 }
-                for (int replica : arena.members()) {
+                for (int replica : context.members()) {
                     PollingWaiter.await(
                             "replica " + replica + " lives",
-                            () -> arena.cluster().isAlive(replica));
+                            () -> context.cluster().isAlive(replica));
                 }
-                requireNoAcks(arena);
-                arena.cluster().script("kill", "all");
+                requireNoAcks(context);
+                context.cluster().script("kill", "all");
                 starts.forEach(CompletableFuture::join);
                 for (int replica : lost) {
                     RunDirectories.delete(
-                            arena.cluster().replicaFolder(replica).resolveSibling("broker-" + replica + ".empty"));
-                    move(arena.cluster().replicaFolder(replica), "", ".empty");
-                    move(arena.cluster().replicaFolder(replica), ".aside", "");
+                            context.cluster().replicaFolder(replica).resolveSibling("broker-" + replica + ".empty"));
+                    move(context.cluster().replicaFolder(replica), "", ".empty");
+                    move(context.cluster().replicaFolder(replica), ".aside", "");
                 }
-                arena.cluster().script("restart", "all");
+                context.cluster().script("restart", "all");
             });
 
-    static final ChaosFault MAJORITY_FROZEN = new ChaosFault("both followers stand still", Kind.BEYOND, arena -> {
-        List<Integer> followers = arena.followers(arena.leader());
-        followers.forEach(arena.cluster()::pause);
+    static final ChaosFault MAJORITY_FROZEN = new ChaosFault("both followers stand still", Kind.BEYOND, context -> {
+        List<Integer> followers = context.followers(context.leader());
+        followers.forEach(context.cluster()::pause);
         try {
-            requireNoAcks(arena);
+            requireNoAcks(context);
         } finally {
-            followers.forEach(arena.cluster()::resume);
+            followers.forEach(context.cluster()::resume);
         }
     });
 
-    static final ChaosFault MAJORITY_BROKEN = new ChaosFault("fsync fails on both followers", Kind.BEYOND, arena -> {
-        List<Integer> followers = arena.followers(arena.leader());
-        followers.forEach(replica -> arena.faultControl(replica).begin(FaultControlFile.FaultKind.ERROR));
+    static final ChaosFault MAJORITY_BROKEN = new ChaosFault("fsync fails on both followers", Kind.BEYOND, context -> {
+        List<Integer> followers = context.followers(context.leader());
+        followers.forEach(replica -> context.faultControl(replica).begin(FaultControlFile.FaultKind.ERROR));
         try {
-            requireNoAcks(arena);
+            requireNoAcks(context);
         } finally {
-            followers.forEach(replica -> arena.faultControl(replica).end());
+            followers.forEach(replica -> context.faultControl(replica).end());
         }
-        followers.forEach(arena.cluster()::restart);
+        followers.forEach(context.cluster()::restart);
     });
 
     private CompoundFaults() {}
@@ -115,12 +115,12 @@ final class CompoundFaults {
      * Checks that no message sent after the loss of the majority is acknowledged. Earlier sends may still be
      * acknowledged.
      */
-    private static void requireNoAcks(FaultInjectionContext arena) {
-        long beganMillis = arena.observer().history().millis(System.nanoTime());
+    private static void requireNoAcks(FaultInjectionContext context) {
+        long beganMillis = context.observer().history().millis(System.nanoTime());
         PollingWaiter.pause(1_000);
-        arena.sustainFault();
-        arena.observer().catchUp();
-        long sentMillis = arena.observer().newestSendAcknowledged();
+        context.sustainFault();
+        context.observer().catchUp();
+        long sentMillis = context.observer().newestSendAcknowledged();
         if (sentMillis > beganMillis) {
             throw new IllegalStateException("a message that was sent " + (sentMillis - beganMillis)
                     + " ms after the majority was gone was acknowledged");

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.argosy.chaos.PollingWaiter;
 import io.argosy.chaos.faulty.FaultControlFile;
+import io.argosy.chaos.faulty.FaultControlFile.FaultKind;
 import io.argosy.chaos.run.ChaosFault.Kind;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -25,65 +26,61 @@ final class DiskAndClockFaults {
     /** The file position to corrupt, which is after the segment header and within the first entries. */
     private static final long FIRST_ENTRIES = 20_000;
 
-    static final ChaosFault HANG_DISK = new ChaosFault("no fsync returns on the leader", Kind.DISK, arena -> {
-        int leader = arena.leader();
-        inject(arena, leader, FaultControlFile.FaultKind.HANG, 0, () -> arena.requireDeposed(leader));
+    static final ChaosFault HANG_DISK = new ChaosFault("no fsync returns on the leader", Kind.DISK, context -> {
+        int leader = context.leader();
+        inject(context, leader, FaultKind.HANG, 0, () -> context.requireDeposed(leader));
     });
 
     static final ChaosFault SLOW_DISK = new ChaosFault(
             "each fsync on the leader takes 50 ms longer",
             Kind.DISK,
-            arena -> inject(arena, arena.leader(), FaultControlFile.FaultKind.SLOW, SLOW_MILLIS, () -> {}));
+            context -> inject(context, context.leader(), FaultKind.SLOW, SLOW_MILLIS, () -> {}));
 
     static final ChaosFault BROKEN_DISK = new ChaosFault(
-            "fsync fails on the leader",
-            Kind.DISK,
-            arena -> breakDisk(arena, arena.leader(), FaultControlFile.FaultKind.ERROR));
+            "fsync fails on the leader", Kind.DISK, context -> breakDisk(context, context.leader(), FaultKind.ERROR));
 
     static final ChaosFault BROKEN_DISK_OF_FOLLOWER = new ChaosFault(
-            "fsync fails on a follower",
-            Kind.DISK,
-            arena -> breakDisk(arena, arena.follower(), FaultControlFile.FaultKind.ERROR));
+            "fsync fails on a follower", Kind.DISK, context -> breakDisk(context, context.follower(), FaultKind.ERROR));
 
     static final ChaosFault READ_ONLY_DISK = new ChaosFault(
             "the leader's disk turns read-only",
             Kind.DISK,
-            arena -> breakDisk(arena, arena.leader(), FaultControlFile.FaultKind.READ_ONLY));
+            context -> breakDisk(context, context.leader(), FaultKind.READ_ONLY));
 
     /** Fills the leader's disk. The leader must transfer leadership to a replica with free space and keep running. */
-    static final ChaosFault FULL_DISK = new ChaosFault("the leader's disk is full", Kind.DISK, arena -> {
-        int leader = arena.leader();
+    static final ChaosFault FULL_DISK = new ChaosFault("the leader's disk is full", Kind.DISK, context -> {
+        int leader = context.leader();
         Runnable awaitElection = () -> PollingWaiter.await(
-                "another replica leads", () -> !arena.cluster().leads(leader));
-        inject(arena, leader, FaultControlFile.FaultKind.FULL, 0, awaitElection);
-        arena.awaitReady(leader);
+                "another replica leads", () -> !context.cluster().leads(leader));
+        inject(context, leader, FaultKind.FULL, 0, awaitElection);
+        context.awaitReady(leader);
     });
 
-    static final ChaosFault CLOCK_AHEAD =
-            new ChaosFault("the leader's clock is an hour ahead", Kind.CLOCK, arena -> shiftClock(arena, HOUR_MILLIS));
+    static final ChaosFault CLOCK_AHEAD = new ChaosFault(
+            "the leader's clock is an hour ahead", Kind.CLOCK, context -> shiftClock(context, HOUR_MILLIS));
 
     /** Shifts a follower's clock and kills the leader. Either of the two remaining replicas may be elected. */
     static final ChaosFault CLOCK_OF_FOLLOWER =
-            new ChaosFault("a follower's clock is a day ahead, and the leader dies", Kind.CLOCK, arena -> {
-                int leader = arena.leader();
-                int follower = arena.followers(leader).get(0);
-                inject(arena, follower, FaultControlFile.FaultKind.CLOCK, 24 * HOUR_MILLIS, () -> {
-                    arena.cluster().kill(leader);
+            new ChaosFault("a follower's clock is a day ahead, and the leader dies", Kind.CLOCK, context -> {
+                int leader = context.leader();
+                int follower = context.followers(leader).get(0);
+                inject(context, follower, FaultKind.CLOCK, 24 * HOUR_MILLIS, () -> {
+                    context.cluster().kill(leader);
                     PollingWaiter.pause(WRONG_MILLIS);
-                    arena.cluster().restart(leader);
+                    context.cluster().restart(leader);
                 });
             });
 
     static final ChaosFault CLOCK_BEHIND = new ChaosFault(
-            "the leader's clock is an hour behind", Kind.CLOCK, arena -> shiftClock(arena, -HOUR_MILLIS));
+            "the leader's clock is an hour behind", Kind.CLOCK, context -> shiftClock(context, -HOUR_MILLIS));
 
     static final ChaosFault FLIPPED_BITS =
-            new ChaosFault("bits flip in the log of a running follower", Kind.DAMAGE, arena -> {
-                int follower = arena.follower();
-                List<Path> sealed = sealed(arena, follower);
+            new ChaosFault("bits flip in the log of a running follower", Kind.DAMAGE, context -> {
+                int follower = context.follower();
+                List<Path> sealed = sealed(context, follower);
                 flip(sealed.get(0));
                 flip(sealed.get(sealed.size() - 1));
-                JsonNode found = scrub(arena, follower);
+                JsonNode found = scrub(context, follower);
                 if (found.get("damaged").asLong() == 0) {
                     throw new IneffectiveFaultException("the scrub found no damage");
                 }
@@ -93,29 +90,25 @@ final class DiskAndClockFaults {
             });
 
     static final ChaosFault FLIPPED_BITS_AT_REST =
-            new ChaosFault("bits flip in the log of a killed leader", Kind.DAMAGE, arena -> {
-                int leader = arena.leader();
-                arena.cluster().kill(leader);
-                flip(sealed(arena, leader).get(0));
-                arena.cluster().restart(leader);
+            new ChaosFault("bits flip in the log of a killed leader", Kind.DAMAGE, context -> {
+                int leader = context.leader();
+                context.cluster().kill(leader);
+                flip(sealed(context, leader).get(0));
+                context.cluster().restart(leader);
             });
 
     private DiskAndClockFaults() {}
 
     private static void inject(
-            FaultInjectionContext arena,
-            int replica,
-            FaultControlFile.FaultKind kind,
-            long millis,
-            Runnable meanwhile) {
-        FaultControlFile trouble = arena.faultControl(replica);
-        trouble.begin(kind, millis);
+            FaultInjectionContext context, int replica, FaultKind kind, long millis, Runnable meanwhile) {
+        FaultControlFile faults = context.faultControl(replica);
+        faults.begin(kind, millis);
         boolean felt;
         try {
-            arena.sustainFault();
+            context.sustainFault();
             meanwhile.run();
         } finally {
-            felt = trouble.end();
+            felt = faults.end();
         }
         if (!felt) {
             throw new IneffectiveFaultException("replica " + replica + " did not touch its disk or clock");
@@ -123,38 +116,33 @@ final class DiskAndClockFaults {
     }
 
     /** Injects a disk failure, waits for the replica to stop itself, and restarts it. */
-    private static void breakDisk(FaultInjectionContext arena, int replica, FaultControlFile.FaultKind kind) {
-        FaultControlFile trouble = arena.faultControl(replica);
-        trouble.begin(kind);
+    private static void breakDisk(FaultInjectionContext context, int replica, FaultKind kind) {
+        FaultControlFile faults = context.faultControl(replica);
+        faults.begin(kind);
         try {
             PollingWaiter.await(
                     "replica " + replica + " stops",
-                    () -> arena.cluster().scriptResult("status").output().contains("broker-" + replica + ": down"));
+                    () -> context.cluster().scriptResult("status").output().contains("broker-" + replica + ": down"));
         } finally {
-            trouble.end();
+            faults.end();
         }
-        arena.cluster().restart(replica);
+        context.cluster().restart(replica);
     }
 
-    private static void shiftClock(FaultInjectionContext arena, long millis) {
-        inject(
-                arena,
-                arena.leader(),
-                FaultControlFile.FaultKind.CLOCK,
-                millis,
-                () -> PollingWaiter.pause(WRONG_MILLIS));
+    private static void shiftClock(FaultInjectionContext context, long millis) {
+        inject(context, context.leader(), FaultKind.CLOCK, millis, () -> PollingWaiter.pause(WRONG_MILLIS));
     }
 
-    private static List<Path> sealed(FaultInjectionContext arena, int replica) {
+    private static List<Path> sealed(FaultInjectionContext context, int replica) {
         PollingWaiter.await(
                 "the log of replica " + replica + " has a second file",
-                () -> log(arena, replica).size() > 1);
-        List<Path> log = log(arena, replica);
+                () -> log(context, replica).size() > 1);
+        List<Path> log = log(context, replica);
         return log.subList(0, log.size() - 1);
     }
 
-    private static List<Path> log(FaultInjectionContext arena, int replica) {
-        try (Stream<Path> files = Files.list(arena.cluster().replicaFolder(replica))) {
+    private static List<Path> log(FaultInjectionContext context, int replica) {
+        try (Stream<Path> files = Files.list(context.cluster().replicaFolder(replica))) {
             return files.filter(file -> file.getFileName().toString().matches("\\d{20}\\.log"))
                     .sorted()
                     .toList();
@@ -174,8 +162,8 @@ final class DiskAndClockFaults {
         }
     }
 
-    private static JsonNode scrub(FaultInjectionContext arena, int replica) {
-        String printed = arena.cluster()
+    private static JsonNode scrub(FaultInjectionContext context, int replica) {
+        String printed = context.cluster()
                 .argosyResult("raft", "scrub", "--replica", Integer.toString(replica), "--rate", "1000", "-o", "json")
                 .output();
         try {

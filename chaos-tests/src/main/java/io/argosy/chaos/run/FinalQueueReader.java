@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import java.util.function.LongFunction;
 
 /** Reads the contents of all queues at the end of a run and adds them to the history. */
@@ -174,11 +175,8 @@ final class FinalQueueReader implements AutoCloseable {
 
     /** Reads the queue to its end, and adds a fact to the history for each intact message. */
     private void addFacts(QueueRef queue, long from, LongFunction<HistoryEvent> fact) {
-        toEnd(
-                reader,
-                queue,
-                from,
-                message -> TestMessageBody.id(message.body()).ifPresent(id -> history.add(fact.apply(id))));
+        LongConsumer add = id -> history.add(fact.apply(id));
+        toEnd(reader, queue, from, message -> TestMessageBody.id(message.body()).ifPresent(add));
     }
 
     @Override

@@ -56,7 +56,7 @@ final class HistoryFileTailer implements AutoCloseable {
     private synchronized void poll() {
         try {
             for (Source source : sources) {
-                source.facts.readNew(fact -> add(fact, source.library));
+                source.facts.readNew(event -> add(event, source.library));
             }
         } catch (RuntimeException | Error e) {
             failure = Optional.of(e);
@@ -72,12 +72,12 @@ final class HistoryFileTailer implements AutoCloseable {
         poll();
     }
 
-    private void add(HistoryEvent fact, ClientLibrary library) {
-        history.add(fact);
-        if (fact.kind() == HistoryEvent.Kind.STORED) {
-            acks(library).record(fact.endedNanos());
-            long now = history.millis(fact.endedNanos());
-            long began = history.beganMillis(fact.id());
+    private void add(HistoryEvent event, ClientLibrary library) {
+        history.add(event);
+        if (event.kind() == HistoryEvent.Kind.STORED) {
+            acks(library).record(event.endedNanos());
+            long now = history.millis(event.endedNanos());
+            long began = history.beganMillis(event.id());
             newestSendAcknowledged = Math.max(newestSendAcknowledged, began);
             timeline.acknowledged(library, now, now - began);
         }

@@ -40,17 +40,17 @@ final class PoisonMessageFaults {
     private static final Duration RESUME_TIMEOUT = Duration.ofSeconds(60);
 
     static final ChaosFault MOVED =
-            new ChaosFault("an operator moves a message that a consumer never gets done with", Kind.CLIENT, arena -> {
-                BlockedGroup line = send(arena);
-                try (ConsumerProcess consumer = new ConsumerProcess(arena, line, ConsumerType.PUSH, false)) {
-                    PollingWaiter.await("the consumer has the message", () -> arena.wasDelivered(line.stuck));
+            new ChaosFault("an operator moves a message that a consumer never gets done with", Kind.CLIENT, context -> {
+                BlockedGroup line = send(context);
+                try (ConsumerProcess consumer = new ConsumerProcess(context, line, ConsumerType.PUSH, false)) {
+                    PollingWaiter.await("the consumer has the message", () -> context.wasDelivered(line.stuck));
                     // Record the delivery as failed, because the move revokes it.
                     HistoryEvent failed = HistoryEvent.failed(ChaosConsumerGroup.STUCK, line.stuck, System.nanoTime());
-                    arena.observer().history().add(failed.by(consumer.number));
-                    ReceivedMessage message = find(arena, line.stuck);
+                    context.observer().history().add(failed.by(consumer.number));
+                    ReceivedMessage message = find(context, line.stuck);
                     String queue = Integer.toString(message.queue().queueId());
                     String offset = Long.toString(message.queueOffset());
-                    arena.cluster()
+                    context.cluster()
                             .argosy(
                                     "dlq",
                                     "move",
@@ -58,26 +58,26 @@ final class PoisonMessageFaults {
                                     ChaosTopic.STUCK.title(),
                                     queue,
                                     offset);
-                    boolean unusedToo = PollingWaiter.waitUntil(RESUME_TIMEOUT, () -> line.wasReleased(arena));
+                    boolean unusedToo = PollingWaiter.waitUntil(RESUME_TIMEOUT, () -> line.wasReleased(context));
                 }
             });
 
     static final ChaosFault PUSHED = new ChaosFault(
             "a message ends each push consumer that works on it",
             Kind.CLIENT,
-            arena -> die(arena, arena.clients().hasOfficial() ? ConsumerType.OFFICIAL : ConsumerType.PUSH));
+            context -> die(context, context.clients().hasOfficial() ? ConsumerType.OFFICIAL : ConsumerType.PUSH));
 
     static final ChaosFault RECEIVED = new ChaosFault(
             "a message ends each simple consumer that works on it",
             Kind.CLIENT,
-            arena -> die(arena, ConsumerType.SIMPLE));
+            context -> die(context, ConsumerType.SIMPLE));
 
     private PoisonMessageFaults() {}
 
     /** The IDs of a poison message and of the messages behind it in its message group. */
     private record BlockedGroup(long stuck, List<Long> waiting) {
-        boolean wasReleased(FaultInjectionContext arena) {
-            return waiting.stream().allMatch(arena::wasDelivered);
+        boolean wasReleased(FaultInjectionContext context) {
+            return waiting.stream().allMatch(context::wasDelivered);
         }
     }
 
@@ -85,11 +85,12 @@ final class PoisonMessageFaults {
      * Finds a message's queue and offset by scanning, because the send receipt of a FIFO message does not name the
      * queue.
      */
-    private static ReceivedMessage find(FaultInjectionContext arena, long id) {
+    private static ReceivedMessage find(FaultInjectionContext context, long id) {
         List<ReceivedMessage> found = new ArrayList<>();
-        try (PullConsumer reader = arena.client().pullConsumer("chaos-checker").build()) {
+        try (PullConsumer reader =
+                context.client().pullConsumer("chaos-checker").build()) {
             for (QueueRef queue :
-                    arena.client().queues(ChaosConsumerGroup.STUCK.topic().title())) {
+                    context.client().queues(ChaosConsumerGroup.STUCK.topic().title())) {
                 long unused = FinalQueueReader.toEnd(reader, queue, reader.beginningOffset(queue), message -> {
                     if (TestMessageBody.id(message.body()).equals(OptionalLong.of(id))) {
                         found.add(message);
@@ -100,23 +101,23 @@ final class PoisonMessageFaults {
         return found.get(0);
     }
 
-    private static BlockedGroup send(FaultInjectionContext arena) {
-        long producer = arena.clients().newNumber();
+    private static BlockedGroup send(FaultInjectionContext context) {
+        long producer = context.clients().newNumber();
         long stuck = producer << 32;
         List<Long> waiting = new ArrayList<>();
-        try (Producer sending = arena.client().producer().build()) {
-            send(arena, sending, stuck, ChaosMessageKind.STUCK);
+        try (Producer sending = context.client().producer().build()) {
+            send(context, sending, stuck, ChaosMessageKind.STUCK);
             for (long id = stuck + 1; id <= stuck + WAITING; id++) {
-                send(arena, sending, id, ChaosMessageKind.WAITING);
+                send(context, sending, id, ChaosMessageKind.WAITING);
                 waiting.add(id);
             }
             return new BlockedGroup(stuck, waiting);
         }
     }
 
-    private static void send(FaultInjectionContext arena, Producer producer, long id, ChaosMessageKind sort) {
-        ChaosHistoryChecker history = arena.observer().history();
-        history.add(HistoryEvent.sent(id, sort, 0, System.nanoTime(), 0));
+    private static void send(FaultInjectionContext context, Producer producer, long id, ChaosMessageKind kind) {
+        ChaosHistoryChecker history = context.observer().history();
+        history.add(HistoryEvent.sent(id, kind, 0, System.nanoTime(), 0));
         SendReceipt unused =
                 producer.send(Message.builder(ChaosConsumerGroup.STUCK.topic().title(), TestMessageBody.of(id, 100))
                         .messageGroup("stuck-" + (id >>> 32))
@@ -124,12 +125,12 @@ final class PoisonMessageFaults {
         history.add(HistoryEvent.stored(id, System.nanoTime()));
     }
 
-    private static void die(FaultInjectionContext arena, ConsumerType way) {
-        BlockedGroup line = send(arena);
-        for (int i = 0; i < DEATHS_MAX && !line.wasReleased(arena); i++) {
-            try (ConsumerProcess consumer = new ConsumerProcess(arena, line, way, true)) {
+    private static void die(FaultInjectionContext context, ConsumerType type) {
+        BlockedGroup line = send(context);
+        for (int i = 0; i < DEATHS_MAX && !line.wasReleased(context); i++) {
+            try (ConsumerProcess consumer = new ConsumerProcess(context, line, type, true)) {
                 boolean unused = PollingWaiter.waitUntil(
-                        RESUME_TIMEOUT, () -> !consumer.process.isAlive() || line.wasReleased(arena));
+                        RESUME_TIMEOUT, () -> !consumer.process.isAlive() || line.wasReleased(context));
             }
         }
     }
@@ -137,20 +138,20 @@ final class PoisonMessageFaults {
     /** A consumer process that runs for the duration of the fault. */
     private static final class ConsumerProcess implements AutoCloseable {
 
-        private final FaultInjectionContext arena;
+        private final FaultInjectionContext context;
         private final int number;
         private final Process process;
 
-        ConsumerProcess(FaultInjectionContext arena, BlockedGroup line, ConsumerType way, boolean dies) {
-            this.arena = arena;
-            this.number = arena.clients().newNumber();
+        ConsumerProcess(FaultInjectionContext context, BlockedGroup line, ConsumerType type, boolean dies) {
+            this.context = context;
+            this.number = context.clients().newNumber();
             List<String> options =
-                    new ArrayList<>(List.of("--stuck", Long.toString(line.stuck), "--way", way.toString()));
+                    new ArrayList<>(List.of("--stuck", Long.toString(line.stuck), "--way", type.toString()));
             if (dies) {
                 options.add("--dies");
             }
-            ClientLibrary library = way == ConsumerType.OFFICIAL ? ClientLibrary.OFFICIAL : ClientLibrary.ARGOSY;
-            this.process = arena.clients().start(StuckMain.class, library, number, options);
+            ClientLibrary library = type == ConsumerType.OFFICIAL ? ClientLibrary.OFFICIAL : ClientLibrary.ARGOSY;
+            this.process = context.clients().start(StuckMain.class, library, number, options);
         }
 
         @Override
@@ -166,7 +167,7 @@ final class PoisonMessageFaults {
                 process.destroyForcibly();
                 Thread.currentThread().interrupt();
             }
-            arena.observer().history().clientDied(number, System.nanoTime());
+            context.observer().history().clientDied(number, System.nanoTime());
         }
     }
 }

@@ -28,20 +28,20 @@ final class TopicLifecycleFaults {
                 "a topic is created, the leader killed, the topic read and deleted", Kind.TOPIC, this::run);
     }
 
-    private void run(FaultInjectionContext arena) {
+    private void run(FaultInjectionContext context) {
         int place = ChaosTopic.passingPlace(number++);
-        ChaosHistoryChecker history = arena.observer().history();
-        arena.cluster().argosy("topic", "create", TOPIC, "--queues", "1");
-        ArgosyClient client = arena.client();
+        ChaosHistoryChecker history = context.observer().history();
+        context.cluster().argosy("topic", "create", TOPIC, "--queues", "1");
+        ArgosyClient client = context.client();
         try (Producer producer = client.producer().build();
                 PullConsumer reader = client.pullConsumer("chaos-checker").build()) {
             QueueRef queue = client.queues(TOPIC).get(0);
             send(producer, history, place, 0);
-            BrokerProcessFaults.KILL_LEADER.action().run(arena);
+            BrokerProcessFaults.KILL_LEADER.action().run(context);
             send(producer, history, place, MESSAGES);
             long unused = FinalQueueReader.toEnd(reader, queue, 0, FinalQueueReader.found(place, history));
         }
-        arena.cluster().argosy("topic", "delete", TOPIC, "--yes");
+        context.cluster().argosy("topic", "delete", TOPIC, "--yes");
     }
 
     /** Sends messages as producer 0, a number that no client process has. */

@@ -1,5 +1,6 @@
 package io.argosy.client;
 
+import io.argosy.client.CompactMessage.SharedBatchData;
 import io.argosy.client.internal.FetchedRun;
 import io.argosy.wire.batch.CompactBatch;
 import io.argosy.wire.batch.CompactBatchCursor;
@@ -54,8 +55,7 @@ abstract class FetchedRunDecoder {
             ByteBuffer bodies = batch.openBodies()
                     .orElseThrow(() -> new CorruptRunException("the bodies of " + batch + " cannot be decompressed"))
                     .asReadOnlyBuffer();
-            return new CompactBatchDecoder(
-                    run, new CompactMessage.SharedBatchData(batch, bodies, queue, run.timestampMillis()));
+            return new CompactBatchDecoder(run, new SharedBatchData(batch, bodies, queue, run.timestampMillis()));
         }
         throw new CorruptRunException("a batch is corrupt");
     }
@@ -85,13 +85,13 @@ abstract class FetchedRunDecoder {
 
     private static final class CompactBatchDecoder extends FetchedRunDecoder {
 
-        private final CompactMessage.SharedBatchData shared;
+        private final SharedBatchData shared;
         private final CompactBatchCursor cursor;
         private final int endOrdinal;
         private int ordinal;
         private long offset;
 
-        CompactBatchDecoder(FetchedRun run, CompactMessage.SharedBatchData shared) {
+        CompactBatchDecoder(FetchedRun run, SharedBatchData shared) {
             this.shared = shared;
             this.cursor = shared.batch().cursor();
             this.ordinal = run.firstOrdinal();

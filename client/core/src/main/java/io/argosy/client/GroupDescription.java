@@ -132,13 +132,14 @@ public record GroupDescription(String name, Settings settings, List<Progress> qu
 
     /** Merges in the description from another broker group, keeping the settings of this one. */
     GroupDescription plus(GroupDescription other) {
+        List<String> allConsumers = Stream.concat(consumers.stream(), other.consumers.stream())
+                .distinct()
+                .sorted()
+                .toList();
         return new GroupDescription(
                 name,
                 settings,
                 Stream.concat(queues.stream(), other.queues.stream()).toList(),
-                Stream.concat(consumers.stream(), other.consumers.stream())
-                        .distinct()
-                        .sorted()
-                        .toList());
+                allConsumers);
     }
 }

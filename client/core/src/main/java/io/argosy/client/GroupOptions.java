@@ -1,5 +1,7 @@
 package io.argosy.client;
 
+import static io.argosy.client.ArgumentChecks.notNegative;
+
 import io.argosy.proto.v1.ConfigureGroupRequest;
 import java.time.Duration;
 
@@ -50,7 +52,7 @@ public final class GroupOptions {
     public GroupOptions delays(Duration... delays) {
         ConfigureGroupRequest.Delays.Builder all = ConfigureGroupRequest.Delays.newBuilder();
         for (Duration delay : delays) {
-            all.addMillis(ArgumentChecks.notNegative(delay, "a delay").toMillis());
+            all.addMillis(notNegative(delay, "a delay").toMillis());
         }
         return new GroupOptions(request.toBuilder().setDelays(all));
     }
@@ -69,8 +71,7 @@ public final class GroupOptions {
      */
     public GroupOptions keepFilters(Duration time) {
         return new GroupOptions(request.toBuilder()
-                .setKeepFiltersMillis(
-                        ArgumentChecks.notNegative(time, "keepFilters").toMillis()));
+                .setKeepFiltersMillis(notNegative(time, "keepFilters").toMillis()));
     }
 
     /** Sets whether the consumer group backs off while all messages fail, for example because its database is down. */
@@ -88,8 +89,7 @@ public final class GroupOptions {
      */
     public GroupOptions ackTimeout(Duration timeout) {
         return new GroupOptions(request.toBuilder()
-                .setAckTimeoutMillis(
-                        ArgumentChecks.notNegative(timeout, "ackTimeout").toMillis()));
+                .setAckTimeoutMillis(notNegative(timeout, "ackTimeout").toMillis()));
     }
 
     /** Pauses delivery to the consumer group for the given time. Its consumers stay connected. */

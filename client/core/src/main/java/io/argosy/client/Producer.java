@@ -89,13 +89,9 @@ public final class Producer implements AutoCloseable {
         this.buffer = new SendBuffer(options.bufferBytes());
         ClusterLink link = client.link();
         MessageIdGenerator ids = new MessageIdGenerator(client.newProducerId(), client.newMessageId());
-        SenderContext origin = new SenderContext(
-                link,
-                identity,
-                new BufferOwner(),
-                options,
-                new InFlightLimiter(options.requestsInFlightMax(), options.bytesInFlightMax()),
-                client.firstQueue());
+        var inFlight = new InFlightLimiter(options.requestsInFlightMax(), options.bytesInFlightMax());
+        SenderContext origin =
+                new SenderContext(link, identity, new BufferOwner(), options, inFlight, client.firstQueue());
         this.batches = new BatchSender(origin, client.newProducerId(), client.newMessageId());
         this.ordered = new OrderedSender(origin, ids, client::newProducerId);
         this.waiting = new DeferredBatchSender(origin, client::newProducerId, client::newMessageId);

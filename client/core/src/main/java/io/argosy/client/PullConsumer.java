@@ -1,5 +1,7 @@
 package io.argosy.client;
 
+import static io.argosy.proto.v2.ClientType.PULL_CONSUMER;
+
 import io.argosy.client.internal.BrokerSessions;
 import io.argosy.client.internal.CallFailure;
 import io.argosy.client.internal.CallbackScope;
@@ -10,7 +12,6 @@ import io.argosy.client.internal.queues.OffsetClient;
 import io.argosy.client.internal.queues.QueueAssignment;
 import io.argosy.client.internal.queues.TopicSubscriptions;
 import io.argosy.proto.v1.ShareStrategy;
-import io.argosy.proto.v2.ClientType;
 import io.argosy.proto.v2.QueryOffsetPolicy;
 import io.argosy.proto.v2.UpdateOffsetResponse;
 import java.time.Duration;
@@ -55,21 +56,13 @@ public final class PullConsumer implements AutoCloseable {
         this.filter = builder.filter;
         ClientIdentity identity = client.newIdentity();
         this.offsets = new OffsetClient(link, identity, group);
-        this.buffer = new PrefetchBuffer(
-                link,
-                identity,
-                group,
-                filter,
-                new PrefetchBuffer.Limits(builder.batchMax, builder.bufferBytesMax, builder.longPolling));
+        var bufferLimits = new PrefetchBuffer.Limits(builder.batchMax, builder.bufferBytesMax, builder.longPolling);
+        this.buffer = new PrefetchBuffer(link, identity, group, filter, bufferLimits);
         this.sessions = new BrokerSessions(
                 link,
                 identity,
                 new ConsumerSessionOwner(
-                        ClientType.PULL_CONSUMER,
-                        identity.namespace(),
-                        group,
-                        this::topics,
-                        Optional.of(builder.longPolling)));
+                        PULL_CONSUMER, identity.namespace(), group, this::topics, Optional.of(builder.longPolling)));
         this.shared = new TopicSubscriptions(
                 link,
                 identity,

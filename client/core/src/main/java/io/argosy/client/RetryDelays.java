@@ -1,5 +1,7 @@
 package io.argosy.client;
 
+import static java.time.Duration.ofSeconds;
+
 import io.argosy.proto.v2.RetryPolicy;
 import io.argosy.wire.protocol.ProtoTimes;
 import java.time.Duration;
@@ -11,24 +13,19 @@ interface RetryDelays {
 
     /** The protocol's usual delays, which apply until the server sends its retry policy. */
     RetryDelays DEFAULT = steps(List.of(
-            Duration.ofSeconds(1),
-            Duration.ofSeconds(5),
-            Duration.ofSeconds(10),
-            Duration.ofSeconds(30),
-            Duration.ofMinutes(1),
-            Duration.ofMinutes(2)));
+            ofSeconds(1), ofSeconds(5), ofSeconds(10), ofSeconds(30), Duration.ofMinutes(1), Duration.ofMinutes(2)));
 
     /** Returns the delay after the given attempt, where 1 is the first delivery. */
     Duration after(int attempt);
 
     static RetryDelays of(RetryPolicy policy) {
         return switch (policy.getStrategyCase()) {
-            case CUSTOMIZED_BACKOFF ->
-                policy.getCustomizedBackoff().getNextCount() == 0
+            case CUSTOMIZED_BACKOFF -> {
+                var next = policy.getCustomizedBackoff().getNextList();
+                yield next.isEmpty()
                         ? DEFAULT
-                        : steps(policy.getCustomizedBackoff().getNextList().stream()
-                                .map(ProtoTimes::toJava)
-                                .toList());
+                        : steps(next.stream().map(ProtoTimes::toJava).toList());
+            }
             case EXPONENTIAL_BACKOFF -> {
                 var backoff = policy.getExponentialBackoff();
                 long first = ProtoTimes.toJava(backoff.getInitial()).toMillis();

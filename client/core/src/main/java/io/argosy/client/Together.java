@@ -284,12 +284,8 @@ public final class Together {
         List<SendReceipt> receipts = new ArrayList<>();
         for (int i = 0; i < places.size(); i++) {
             StoredPlace place = places.get(i);
-            receipts.add(new SendReceipt(
-                    ids.get(i),
-                    new QueueRef(messages.get(i).topic(), brokerGroup, place.getQueueId()),
-                    place.getOffset(),
-                    "",
-                    ""));
+            var queueRef = new QueueRef(messages.get(i).topic(), brokerGroup, place.getQueueId());
+            receipts.add(new SendReceipt(ids.get(i), queueRef, place.getOffset(), "", ""));
         }
         return receipts;
     }

@@ -1,6 +1,9 @@
 package io.argosy.client;
 
+import static io.argosy.client.internal.CallFailure.unwrap;
+
 import io.argosy.client.internal.CallFailure;
+import io.argosy.client.internal.CallFailure.Kind;
 import io.argosy.client.internal.CallbackScope;
 import io.argosy.client.internal.ClientIdentity;
 import io.argosy.client.internal.ClusterLink;
@@ -137,9 +140,7 @@ final class TransactionDecisionSender {
                 }
             }
             late.forEach(end -> end.result.completeExceptionally(new CallFailure(
-                    CallFailure.Kind.BUSY,
-                    0,
-                    end.description() + " was queued for too long: the cluster cannot be reached")));
+                    Kind.BUSY, 0, end.description() + " was queued for too long: the cluster cannot be reached")));
             if (!ends.isEmpty()) {
                 send(ends);
             }
@@ -291,9 +292,7 @@ final class TransactionDecisionSender {
 
     /** Returns whether the failure means that an older broker does not support the batch RPC. */
     private static boolean isUnknownCall(Throwable failure) {
-        return CallFailure.unwrap(failure) instanceof CallFailure call
-                && call.kind() == CallFailure.Kind.REFUSED
-                && call.code() == 0;
+        return unwrap(failure) instanceof CallFailure call && call.kind() == Kind.REFUSED && call.code() == 0;
     }
 
     /**
@@ -316,8 +315,7 @@ final class TransactionDecisionSender {
                 end.result.completeExceptionally(
                         i < results.size()
                                 ? StatusCodes.failure(results.get(i), end.description())
-                                : new CallFailure(
-                                        CallFailure.Kind.UNKNOWN_OUTCOME, 0, end.description() + " got no response"));
+                                : new CallFailure(Kind.UNKNOWN_OUTCOME, 0, end.description() + " got no response"));
             }
         }
         if (!again.isEmpty()) {

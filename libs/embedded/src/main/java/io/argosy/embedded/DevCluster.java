@@ -6,6 +6,7 @@ import io.argosy.broker.ReplicaAddresses;
 import io.argosy.namesrv.Namesrv;
 import io.argosy.namesrv.NamesrvConfig;
 import io.argosy.raft.RaftConfig;
+import io.argosy.raft.RaftConfig.StorageConfig;
 import io.argosy.raft.node.FatalErrorHandler;
 import io.argosy.server.config.HostPort;
 import io.argosy.server.process.ComponentLifecycle;
@@ -56,8 +57,7 @@ public final class DevCluster implements AutoCloseable {
             return new BrokerConfig.Raft(
                     this == TESTS ? RaftConfig.ElectionTiming.relaxed(replicas) : RaftConfig.ElectionTiming.DEFAULT,
                     LIMITS,
-                    new RaftConfig.StorageConfig(
-                            RaftConfig.FlushMode.FSYNC, segmentBytes, RaftConfig.StorageConfig.DEFAULT.maxBytes()));
+                    new StorageConfig(RaftConfig.FlushMode.FSYNC, segmentBytes, StorageConfig.DEFAULT.maxBytes()));
         }
     }
 

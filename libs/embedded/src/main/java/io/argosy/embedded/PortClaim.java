@@ -1,6 +1,7 @@
 package io.argosy.embedded;
 
-import io.argosy.server.process.ExitCode;
+import static io.argosy.server.process.ExitCode.CANNOT_LISTEN;
+
 import io.argosy.server.process.ServerStartException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -48,8 +49,7 @@ public final class PortClaim implements AutoCloseable {
             claim.close();
         }
         throw new ServerStartException(
-                ExitCode.CANNOT_LISTEN,
-                "no block of ports from " + SEARCH_FROM + " to " + SEARCH_TO + " is free: free one");
+                CANNOT_LISTEN, "no block of ports from " + SEARCH_FROM + " to " + SEARCH_TO + " is free: free one");
     }
 
     private boolean bindMarkers() {

@@ -60,12 +60,9 @@ final class RegistrationDecoder {
         if (fence.getGroupName().isEmpty() || fence.getGroupName().length() > GROUP_CHARS_MAX) {
             throw new IllegalArgumentException("group_name must have 1 to " + GROUP_CHARS_MAX + " characters");
         }
+        Optional<Integer> leaderId = fence.getLeaderId() == 0 ? Optional.empty() : Optional.of(fence.getLeaderId());
         return new GroupFencingToken(
-                fence.getGroupName(),
-                uuid(fence.getGroupUuid()),
-                fence.getRecoveryEpoch(),
-                fence.getTerm(),
-                fence.getLeaderId() == 0 ? Optional.empty() : Optional.of(fence.getLeaderId()));
+                fence.getGroupName(), uuid(fence.getGroupUuid()), fence.getRecoveryEpoch(), fence.getTerm(), leaderId);
     }
 
     private static UUID uuid(ByteString bytes) {

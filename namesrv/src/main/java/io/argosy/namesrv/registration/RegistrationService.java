@@ -3,6 +3,7 @@ package io.argosy.namesrv.registration;
 import io.argosy.namesrv.route.RegistrationResult;
 import io.argosy.namesrv.route.ReplicaRegistration;
 import io.argosy.namesrv.route.RouteTable;
+import io.argosy.namesrv.route.RouteTable.RegistrationSession;
 import io.argosy.proto.v1.EncryptionInfo;
 import io.argosy.proto.v1.RegistrationAck;
 import io.argosy.proto.v1.RegistrationGrpc;
@@ -47,12 +48,11 @@ public final class RegistrationService extends RegistrationGrpc.RegistrationImpl
     private final class RegistrationStream implements StreamObserver<RegistrationUpdate> {
 
         private final String principal;
-        private final RouteTable.RegistrationSession session;
+        private final RegistrationSession session;
         private final StreamObserver<RegistrationAck> answers;
         private String lastRejection = "";
 
-        RegistrationStream(
-                String principal, RouteTable.RegistrationSession session, StreamObserver<RegistrationAck> answers) {
+        RegistrationStream(String principal, RegistrationSession session, StreamObserver<RegistrationAck> answers) {
             this.principal = principal;
             this.session = session;
             this.answers = answers;

@@ -1,5 +1,8 @@
 package io.argosy.namesrv.rpc;
 
+import static java.util.concurrent.CompletableFuture.delayedExecutor;
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+
 import io.argosy.proto.v1.GroupRetries;
 import io.argosy.proto.v2.Code;
 import io.argosy.server.forwarding.BrokerGroupForwarder;
@@ -31,8 +34,6 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -82,8 +83,7 @@ public final class NameServerClientListener implements AutoCloseable {
                         group -> retries.apply(group)
                                 .map(NameServerClientListener::settings)
                                 .orElse(ClientSettingsPolicy.DEFAULT)),
-                (delay, action) -> CompletableFuture.delayedExecutor(
-                                delay.toNanos(), TimeUnit.NANOSECONDS, Runnable::run)
+                (delay, action) -> delayedExecutor(delay.toNanos(), NANOSECONDS, Runnable::run)
                         .execute(action));
         RouteAndHeartbeatHandler localCalls = new RouteAndHeartbeatHandler(new RouteEncoder(routes), telemetry);
         BrokerGroupForwarder onwardCalls = new BrokerGroupForwarder(tls, nanoClock);

@@ -1,5 +1,7 @@
 package io.argosy.broker.leader.access;
 
+import static io.argosy.proto.v1.NoteKind.NOTE_KIND_LOGIN;
+
 import io.argosy.proto.v1.ChangeNote;
 import io.argosy.proto.v1.NoteKind;
 import io.argosy.proto.v1.PassedOnBy;
@@ -115,12 +117,8 @@ public final class AccessAuditor {
      * @param resource the resource for which the caller lacks a permission; may be empty
      */
     public void denied(PassedOnBy operator, String method, String resource, String why) {
-        emit(
-                NoteKind.NOTE_KIND_REFUSED,
-                operator,
-                method.replaceAll("(?<=.)([A-Z])", " $1").toLowerCase(Locale.ROOT),
-                resource,
-                why);
+        String action = method.replaceAll("(?<=.)([A-Z])", " $1").toLowerCase(Locale.ROOT);
+        emit(NoteKind.NOTE_KIND_REFUSED, operator, action, resource, why);
     }
 
     /**
@@ -130,12 +128,8 @@ public final class AccessAuditor {
      */
     public void failedLogin(String address, String user, String why) {
         String shown = user.length() <= NAME_CHARS_MAX ? user : user.substring(0, NAME_CHARS_MAX);
-        emit(
-                NoteKind.NOTE_KIND_LOGIN,
-                PassedOnBy.newBuilder().setAddress(address).build(),
-                "log in",
-                shown.isEmpty() ? "" : "user:" + shown,
-                why);
+        var caller = PassedOnBy.newBuilder().setAddress(address).build();
+        emit(NOTE_KIND_LOGIN, caller, "log in", shown.isEmpty() ? "" : "user:" + shown, why);
     }
 
     /** Records a request of a remoting client. */
@@ -153,12 +147,7 @@ public final class AccessAuditor {
 
     /** Records that a caller failed to authenticate with the cluster secret on a port for servers. */
     public void deniedServer(String address, String why) {
-        emit(
-                NoteKind.NOTE_KIND_LOGIN,
-                PassedOnBy.newBuilder().setAddress(address).build(),
-                "connect as a server",
-                "",
-                why);
+        emit(NOTE_KIND_LOGIN, PassedOnBy.newBuilder().setAddress(address).build(), "connect as a server", "", why);
     }
 
     private void emit(NoteKind kind, PassedOnBy by, String action, String resource, String details) {

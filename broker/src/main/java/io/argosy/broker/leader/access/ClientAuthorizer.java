@@ -258,11 +258,11 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
         if (now.isOff()) {
             return knowsCluster.getAsBoolean();
         }
-        AccessPermission right = AccessPermission.to(action, resource, name);
-        if (now.allows(caller.identity().user(), right)) {
+        AccessPermission permission = AccessPermission.to(action, resource, name);
+        if (now.allows(caller.identity().user(), permission)) {
             return true;
         }
-        missing.add(caller, right);
+        missing.add(caller, permission);
         return now.isLogOnly();
     }
 
@@ -331,7 +331,7 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
         claim.writes().forEach(topic -> wanted.add(AccessPermission.to(Action.PUBLISH, Resource.TOPIC, topic)));
         // Check every permission, so that the operator sees all missing ones at once.
         List<AccessPermission> lacks = wanted.stream()
-                .filter(right -> !allows(caller, right.action(), right.resource(), right.name()))
+                .filter(permission -> !allows(caller, permission.action(), permission.resource(), permission.name()))
                 .toList();
         if (lacks.isEmpty() && (now.isLogOnly() || caller.identity().isKnown())) {
             return Optional.empty();

@@ -113,8 +113,7 @@ public final class MissingPermissionTracker {
     }
 
     private void add(Caller caller, AccessPermission wanted, boolean onlyRoute) {
-        AccessPermission right =
-                new AccessPermission(wanted.action(), wanted.resource(), cut(wanted.name()), wanted.prefix());
+        var right = new AccessPermission(wanted.action(), wanted.resource(), cut(wanted.name()), wanted.prefix());
         MissingPermission use = new MissingPermission(
                 caller.identity(), right, onlyRoute, cut(caller.clientId()), caller.address(), 1, clock.millis());
         if (caller.identity().isUnknownKey()) {

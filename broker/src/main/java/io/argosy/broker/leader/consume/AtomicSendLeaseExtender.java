@@ -9,7 +9,7 @@ import io.argosy.broker.leader.leases.LeaderSubscriptions;
 import io.argosy.broker.leader.leases.LeaseTable.HandleStatus;
 import io.argosy.broker.leader.leases.ReceiptHandle;
 import io.argosy.broker.leader.publish.AtomicAckClaimer;
-import io.argosy.broker.state.command.ConditionalEnqueue;
+import io.argosy.broker.state.command.ConditionalEnqueue.LeasedMessage;
 import io.argosy.broker.state.topic.TopicView;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -98,8 +98,8 @@ record AtomicSendLeaseExtender(ConsumeService consuming) implements AtomicAckCla
     }
 
     private void held(List<ReservedInput> held, Consumer<Claim> answer, Runnable notLeader) {
-        List<ConditionalEnqueue.LeasedMessage> leases = held.stream()
-                .map(input -> new ConditionalEnqueue.LeasedMessage(
+        List<LeasedMessage> leases = held.stream()
+                .map(input -> new LeasedMessage(
                         input.place.group,
                         input.place.topic.topicId(),
                         input.handle.queueId(),

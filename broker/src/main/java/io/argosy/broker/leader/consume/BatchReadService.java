@@ -5,6 +5,7 @@ import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.Caller;
 import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.api.QueueName;
+import io.argosy.broker.leader.consume.ReadPositionTracker.ClientPosition;
 import io.argosy.broker.leader.core.TopicAccessChecker.Use;
 import io.argosy.broker.leader.session.ClientRegistry;
 import io.argosy.broker.state.queue.MessageRun;
@@ -26,8 +27,7 @@ public record BatchReadService(ConsumeService consuming, QueueIndex queues, Clie
                     "topic " + clientTopic + " has no queue " + Integer.toUnsignedString(queue.queueId()) + ", it has "
                             + topic.queueCount());
         }
-        ReadPositionTracker.ClientPosition position =
-                consuming.positions().reader(caller, topic, queue.queueId(), false);
+        ClientPosition position = consuming.positions().reader(caller, topic, queue.queueId(), false);
         return new QueueCursor(
                 this, topic.topicId(), queue.queueId(), clientTopic, ConsumeValidator.offset(offset), position);
     }
@@ -48,7 +48,7 @@ public record BatchReadService(ConsumeService consuming, QueueIndex queues, Clie
             int queueId,
             String clientTopic,
             long offset,
-            ReadPositionTracker.ClientPosition position)
+            ClientPosition position)
             implements Cursor {
 
         @Override

@@ -26,6 +26,8 @@ import io.argosy.broker.leader.leases.FailureBackoff;
 import io.argosy.broker.leader.leases.FilterBacklogCounter;
 import io.argosy.broker.leader.leases.FilterScanner;
 import io.argosy.broker.leader.leases.LeaderSubscriptions;
+import io.argosy.broker.leader.leases.LeaderSubscriptions.ActiveSubscription;
+import io.argosy.broker.leader.leases.LeaderSubscriptions.GroupTopicKey;
 import io.argosy.broker.leader.leases.LeaseContext;
 import io.argosy.broker.leader.leases.ProgressReplicator;
 import io.argosy.broker.leader.leases.QueueMessageSource;
@@ -166,12 +168,9 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
 
         this.loop = loop;
         this.proposer = new ProgressReplicator(parts.proposals(), loop, parts.clock());
+        RetryFeatures retry = parts.attempts();
         this.policies = new ConsumerGroupPolicies(
-                parts.applied(),
-                parts.attempts().limited(),
-                parts.filtersKept(),
-                parts.attempts().backoff(),
-                parts.attempts().ackTimeouts());
+                parts.applied(), retry.limited(), parts.filtersKept(), retry.backoff(), retry.ackTimeouts());
 
         this.leases = new LeaseContext(
                 parts.raft(),
@@ -464,7 +463,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
      * consumer of the group is long polling the topic. Thread-safe.
      */
     public void forgetTopic(String group, int topicId, Consumer<Outcome<?>> answer) {
-        LeaderSubscriptions.GroupTopicKey key = new LeaderSubscriptions.GroupTopicKey(group, topicId);
+        GroupTopicKey key = new GroupTopicKey(group, topicId);
         asLeader(answer, () -> {
             if (term.isWaitedFor(key) || !term.suspend(key)) {
                 answer.accept(retryLater("a consumer of group " + group
@@ -484,7 +483,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
         });
     }
 
-    private void proposeToForget(LeaderSubscriptions.GroupTopicKey key, Consumer<Outcome<?>> answer) {
+    private void proposeToForget(GroupTopicKey key, Consumer<Outcome<?>> answer) {
         parts.proposals()
                 .propose(
                         new DeleteTopicProgress(parts.clock().millis(), key.group(), key.topicId()),
@@ -503,7 +502,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
      */
     public void seek(
             String group, int topicId, ResetMode move, Map<Integer, Long> offsets, Consumer<Outcome<?>> answer) {
-        LeaderSubscriptions.GroupTopicKey key = new LeaderSubscriptions.GroupTopicKey(group, topicId);
+        GroupTopicKey key = new GroupTopicKey(group, topicId);
         asLeader(answer, () -> {
             if (!term.suspend(key)) {
                 answer.accept(retryLater("another seek or skip of this group is in progress: try again in a moment"));
@@ -526,10 +525,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
     }
 
     private void proposeSeek(
-            LeaderSubscriptions.GroupTopicKey key,
-            ResetMode move,
-            Map<Integer, Long> offsets,
-            Consumer<Outcome<?>> answer) {
+            GroupTopicKey key, ResetMode move, Map<Integer, Long> offsets, Consumer<Outcome<?>> answer) {
         long handlesFrom = term.nextNonce();
         // In-flight messages keep their leases across a seek only from this feature level on, because older broker
         // versions would treat such stale leases as valid.
@@ -692,7 +688,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
      * Empty if it is not backing off, or if this replica is not the leader. Thread-safe.
      */
     public Optional<FailureBackoff.BackoffStatus> backoff(String group, int topicId) {
-        return term.backoff(new LeaderSubscriptions.GroupTopicKey(group, topicId));
+        return term.backoff(new GroupTopicKey(group, topicId));
     }
 
     ConsumerGroupPolicies policies() {
@@ -743,8 +739,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
 
     // ---- on the event loop ----
 
-    private void failed(
-            LeaderSubscriptions.ActiveSubscription room, GroupQueueKey queue, long offset, Lease lease, String reason) {
+    private void failed(ActiveSubscription room, GroupQueueKey queue, long offset, Lease lease, String reason) {
         deadLetters.add(new DeadLetterMover.MoveRequest(
                 room, queue, offset, lease, reason, DeadLetterMover.MoveMode.THERE, problem -> {}));
     }
@@ -753,7 +748,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
         long now = parts.clock().millis();
         long visibleAtMillis = now + ConsumeConfig.RELEASE_DELAY.toMillis();
         term.consumers().left(clientId);
-        for (LeaderSubscriptions.ActiveSubscription room : List.copyOf(term.subscriptions())) {
+        for (ActiveSubscription room : List.copyOf(term.subscriptions())) {
             room.subscription.held.followClock(now);
             room.subscription.release(clientId, visibleAtMillis);
             room.wake();

@@ -27,7 +27,7 @@ public final class ConsumerRecordReplicator {
     private static final int PENDING_MAX = 10_000;
 
     private final ConsumerRecords records;
-    private final CommandProposer proposals;
+    private final CommandProposer proposer;
     private final Leadership leadership;
     private final BooleanSupplier featureOn;
     private final Executor workers;
@@ -41,13 +41,13 @@ public final class ConsumerRecordReplicator {
 
     public ConsumerRecordReplicator(
             ConsumerRecords records,
-            CommandProposer proposals,
+            CommandProposer proposer,
             Leadership leadership,
             BooleanSupplier featureOn,
             Executor workers,
             InstantSource clock) {
         this.records = records;
-        this.proposals = proposals;
+        this.proposer = proposer;
         this.leadership = leadership;
         this.featureOn = featureOn;
         this.workers = workers;
@@ -110,7 +110,7 @@ public final class ConsumerRecordReplicator {
             changes =
                     pending.values().stream().limit(RecordConsumers.CHANGES_MAX).toList();
         }
-        proposals.propose(new RecordConsumers(clock.millis(), changes), outcome -> {
+        proposer.propose(new RecordConsumers(clock.millis(), changes), outcome -> {
             synchronized (this) {
                 proposing = false;
                 if (!outcome.isDone()) {

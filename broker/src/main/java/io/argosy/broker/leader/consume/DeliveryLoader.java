@@ -23,16 +23,16 @@ final class DeliveryLoader {
 
     private final QueueMessageSource queueMessages;
     private final int topicId;
-    private final LeasedBatch handOut;
+    private final LeasedBatch batch;
     private final ResponseMemory memory;
     private final List<List<StoredMessage>> loaded = new ArrayList<>();
     private long bytes;
     private boolean foundNoMemory;
 
-    DeliveryLoader(QueueMessageSource queueMessages, int topicId, LeasedBatch handOut, ResponseMemory memory) {
+    DeliveryLoader(QueueMessageSource queueMessages, int topicId, LeasedBatch batch, ResponseMemory memory) {
         this.queueMessages = queueMessages;
         this.topicId = topicId;
-        this.handOut = handOut;
+        this.batch = batch;
         this.memory = memory;
     }
 
@@ -57,10 +57,10 @@ final class DeliveryLoader {
     /** Loads the messages one leased offset range at a time, so that loading can stop when the response is full. */
     CompletableFuture<DeliveryLoader> load() {
         int next = loaded.size();
-        if (next == handOut.slices().size() || (bytes >= memory.loadBytesMax() && next > 0)) {
+        if (next == batch.slices().size() || (bytes >= memory.loadBytesMax() && next > 0)) {
             return CompletableFuture.completedFuture(this);
         }
-        LeasedRange slice = handOut.slices().get(next);
+        LeasedRange slice = batch.slices().get(next);
         return queueMessages
                 .read(topicId, slice.queue().ref.queueId(), slice.first(), slice.count(), memory.loadBytesMax() - bytes)
                 .thenCompose(messages -> {

@@ -45,16 +45,16 @@ final class MissingTopicWaiters {
         }
     }
 
-    private final ConsumeService consuming;
+    private final ConsumeService service;
 
     private final Map<String, Set<WaitingReceive>> waiting = new HashMap<>();
     private final Set<String> named = new HashSet<>();
 
-    MissingTopicWaiters(ConsumeService consuming) {
-        this.consuming = consuming;
-        consuming.parts().topics().onChange(change -> {
+    MissingTopicWaiters(ConsumeService service) {
+        this.service = service;
+        service.parts().topics().onChange(change -> {
             if (change instanceof Change.Created created) {
-                consuming.loop().execute(() -> appeared(created.topic().name()));
+                service.loop().execute(() -> appeared(created.topic().name()));
             }
         });
     }
@@ -62,13 +62,13 @@ final class MissingTopicWaiters {
     /** Returns whether the first message, or the first dead-letter message, would create the topic. Thread-safe. */
     boolean mayAppear(String topic) {
         return ResourceNames.isDlqTopic(topic)
-                || (consuming.config().autoCreateTopics() && ResourceNames.creatable(topic));
+                || (service.config().autoCreateTopics() && ResourceNames.creatable(topic));
     }
 
     /** @param retry restarts the receive request once the topic exists */
     void await(
             String topic, String group, ByteBudget slots, long untilNanos, PendingRequest completion, Runnable retry) {
-        if (consuming.parts().topics().topic(topic).isPresent()) {
+        if (service.parts().topics().topic(topic).isPresent()) {
             retry.run();
             return;
         }
@@ -85,13 +85,13 @@ final class MissingTopicWaiters {
         }
         WaitingReceive wait = new WaitingReceive(topic, slots, retry);
         waiting.computeIfAbsent(topic, absent -> new LinkedHashSet<>()).add(wait);
-        wait.timeout = Optional.of(consuming.loop().at(untilNanos, () -> {
+        wait.timeout = Optional.of(service.loop().at(untilNanos, () -> {
             leave(wait);
             completion.reject(
                     ErrorCode.MESSAGE_NOT_FOUND,
                     "there is no topic " + topic + " yet; it is created when the first message is sent");
         }));
-        completion.onCancel(() -> consuming.loop().execute(() -> leave(wait)));
+        completion.onCancel(() -> service.loop().execute(() -> leave(wait)));
     }
 
     private void appeared(String topic) {

@@ -1,5 +1,7 @@
 package io.argosy.broker.leader.consume;
 
+import static io.argosy.broker.leader.consume.ConsumeService.ResetMode.SEEK;
+
 import io.argosy.broker.leader.consume.ConsumeService.ResetMode;
 import io.argosy.broker.state.group.Lease;
 import io.argosy.broker.state.group.ProgressChange;
@@ -55,9 +57,7 @@ record OffsetResetPlan(ResetMode move, long offset, long handlesFrom) {
     }
 
     private ProgressChange changeTo(long base) {
-        return move == ResetMode.SEEK
-                ? new ProgressChange.OffsetReset(base, handlesFrom)
-                : new ProgressChange.Skipped(base);
+        return move == SEEK ? new ProgressChange.OffsetReset(base, handlesFrom) : new ProgressChange.Skipped(base);
     }
 
     /** Returns the changes for a queue of an ordered topic. */
@@ -81,9 +81,9 @@ record OffsetResetPlan(ResetMode move, long offset, long handlesFrom) {
         addAcked(changes, next, offset);
         if (!skipped.isEmpty() && progress.pullOffset().isPresent()) {
             long pulled = progress.pullOffset().getAsLong();
-            changes.add(new ProgressChange.PullCommitted(move == ResetMode.SEEK ? offset : Math.max(pulled, offset)));
+            changes.add(new ProgressChange.PullCommitted(move == SEEK ? offset : Math.max(pulled, offset)));
         }
-        if (move == ResetMode.SEEK) {
+        if (move == SEEK) {
             inWork.tailMap(offset, true)
                     .forEach((at, lease) -> changes.add(new ProgressChange.Leased(at, 1, lease.stale(true))));
         }

@@ -8,7 +8,7 @@ import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.api.Offsets;
 import io.argosy.broker.leader.core.TopicAccessChecker;
 import io.argosy.broker.leader.core.TopicAccessChecker.Use;
-import io.argosy.broker.leader.leases.LeaderSubscriptions;
+import io.argosy.broker.leader.leases.LeaderSubscriptions.GroupTopicKey;
 import io.argosy.broker.leader.leases.QueueMessageSource;
 import io.argosy.broker.state.group.ConsumerGroupTable;
 import io.argosy.broker.state.group.GroupQueueKey;
@@ -73,7 +73,7 @@ record OffsetService(ConsumeService consuming) implements Offsets {
             return;
         }
         consuming.proposer().later(queue, change);
-        LeaderSubscriptions.GroupTopicKey key = new LeaderSubscriptions.GroupTopicKey(queue.group(), queue.topicId());
+        GroupTopicKey key = new GroupTopicKey(queue.group(), queue.topicId());
         if (!(change instanceof ProgressChange.PullCommitted)
                 && consuming.term().isLoaded(key)) {
             // Consumers that use leases continue at the new offset.

@@ -9,7 +9,7 @@ import io.argosy.broker.api.QueueReads;
 import io.argosy.broker.leader.core.TopicAccessChecker;
 import io.argosy.broker.leader.core.TopicAccessChecker.Use;
 import io.argosy.broker.leader.leases.EventLoop;
-import io.argosy.broker.leader.leases.FilterScanner;
+import io.argosy.broker.leader.leases.FilterScanner.ScanResult;
 import io.argosy.broker.state.command.ConsumerGroupSettings.Pause;
 import io.argosy.broker.state.filter.MessageFilter;
 import io.argosy.broker.state.group.GroupQueueKey;
@@ -236,14 +236,14 @@ final class PullService implements QueueReads {
                     this::completeEmpty));
         }
 
-        private CompletableFuture<FilterScanner.ScanResult> find(long max) {
+        private CompletableFuture<ScanResult> find(long max) {
             MessageFilter applied =
                     remoting ? consuming.remoting().filterOfPull(context, group, topic.name(), filter) : filter;
             return applied.isAll()
                     ? consuming
                             .queueMessages()
                             .read(topic.topicId(), queueId, from, messagesMax, memory.loadBytesMax())
-                            .thenApply(messages -> new FilterScanner.ScanResult(
+                            .thenApply(messages -> new ScanResult(
                                     messages.isEmpty()
                                             ? from
                                             : messages.get(messages.size() - 1).offset() + 1,
@@ -254,7 +254,7 @@ final class PullService implements QueueReads {
                                     topic.topicId(), queueId, applied, from, max, messagesMax, memory.loadBytesMax());
         }
 
-        private void found(FilterScanner.ScanResult sight) {
+        private void found(ScanResult sight) {
             List<StoredMessage> messages = ResourceNames.isToolGroup(group)
                     ? sight.matches()
                     : sight.matches().stream()

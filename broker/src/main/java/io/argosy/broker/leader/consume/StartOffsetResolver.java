@@ -2,12 +2,12 @@ package io.argosy.broker.leader.consume;
 
 import io.argosy.broker.api.PendingRequest;
 import io.argosy.broker.leader.core.PerUserLruCache;
-import io.argosy.broker.leader.leases.LeaderSubscriptions;
+import io.argosy.broker.leader.leases.LeaderSubscriptions.GroupTopicKey;
 import io.argosy.broker.leader.leases.ProgressReplicator;
 import io.argosy.broker.leader.leases.QueueMessageSource;
 import io.argosy.broker.state.group.ConsumerGroupTable;
 import io.argosy.broker.state.group.GroupQueueKey;
-import io.argosy.broker.state.group.ProgressChange;
+import io.argosy.broker.state.group.ProgressChange.PullCommitted;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.wire.name.ResourceNames;
 import java.util.HashSet;
@@ -21,7 +21,7 @@ final class StartOffsetResolver {
 
     private static final int SUBSCRIPTIONS_MAX = 10_000;
 
-    private final ConsumeService consuming;
+    private final ConsumeService service;
 
     /** Consumer groups that subscribed to a topic before it existed: all its messages are new to them. */
     private final PerUserLruCache<Boolean> awaited = new PerUserLruCache<>(SUBSCRIPTIONS_MAX);
@@ -30,16 +30,16 @@ final class StartOffsetResolver {
     private final PerUserLruCache<Long> beganMillis = new PerUserLruCache<>(SUBSCRIPTIONS_MAX);
 
     /** The subscriptions whose start offsets are proposed and not yet applied. Used on the event loop only. */
-    private final Set<LeaderSubscriptions.GroupTopicKey> proposed = new HashSet<>();
+    private final Set<GroupTopicKey> proposed = new HashSet<>();
 
-    StartOffsetResolver(ConsumeService consuming) {
-        this.consuming = consuming;
+    StartOffsetResolver(ConsumeService service) {
+        this.service = service;
     }
 
     /** Records a subscription to a topic that may not exist yet. Thread-safe. */
     void subscribed(String group, String topic) {
-        if (consuming.parts().topics().topic(topic).isEmpty()
-                && consuming.policies().startsAtLatest(group)) {
+        if (service.parts().topics().topic(topic).isEmpty()
+                && service.policies().startsAtLatest(group)) {
             awaited.put(PerUserLruCache.key(group, topic), true);
         }
     }
@@ -51,12 +51,12 @@ final class StartOffsetResolver {
      */
     void commitIfLatest(String group, TopicView topic, PendingRequest completion, Runnable action) {
         if (topic.name().startsWith(ResourceNames.RETRY_PREFIX)
-                || !consuming.policies().startsAtLatest(group)
-                || consuming.parts().applied().hasProgress(group, topic.topicId())) {
+                || !service.policies().startsAtLatest(group)
+                || service.parts().applied().hasProgress(group, topic.topicId())) {
             action.run();
             return;
         }
-        QueueMessageSource queues = consuming.queueMessages();
+        QueueMessageSource queues = service.queueMessages();
         boolean allNew = awaited.get(PerUserLruCache.key(group, topic.name())).isPresent();
         List<Long> starts = IntStream.range(0, topic.queueCount())
                 .mapToObj(queueId -> allNew
@@ -65,27 +65,25 @@ final class StartOffsetResolver {
                 .toList();
         Runnable committed = () -> {
             awaited.remove(PerUserLruCache.key(group, topic.name()));
-            consuming.parts().workers().execute(action);
+            service.parts().workers().execute(action);
         };
-        LeaderSubscriptions.GroupTopicKey key = new LeaderSubscriptions.GroupTopicKey(group, topic.topicId());
-        consuming.onLeaderLoop(completion, () -> commit(key, starts, completion, committed));
+        GroupTopicKey key = new GroupTopicKey(group, topic.topicId());
+        service.onLeaderLoop(completion, () -> commit(key, starts, completion, committed));
     }
 
-    private void commit(
-            LeaderSubscriptions.GroupTopicKey key, List<Long> starts, PendingRequest completion, Runnable committed) {
-        ProgressReplicator proposer = consuming.proposer();
-        if (consuming.rejectIfOverloaded(completion)) {
+    private void commit(GroupTopicKey key, List<Long> starts, PendingRequest completion, Runnable committed) {
+        ProgressReplicator proposer = service.proposer();
+        if (service.rejectIfOverloaded(completion)) {
             return;
         }
-        if (!consuming.parts().applied().hasProgress(key.group(), key.topicId()) && proposed.add(key)) {
+        if (!service.parts().applied().hasProgress(key.group(), key.topicId()) && proposed.add(key)) {
             for (int queueId = 0; queueId < starts.size(); queueId++) {
                 proposer.now(
-                        new GroupQueueKey(key.group(), key.topicId(), queueId),
-                        new ProgressChange.PullCommitted(starts.get(queueId)));
+                        new GroupQueueKey(key.group(), key.topicId(), queueId), new PullCommitted(starts.get(queueId)));
             }
             proposer.onCommit(outcome -> proposed.remove(key));
         }
-        consuming.whenCommitted(completion, committed);
+        service.whenCommitted(completion, committed);
     }
 
     /**
@@ -93,13 +91,13 @@ final class StartOffsetResolver {
      * expired. Returns empty if the client's own start setting applies. Runs on a worker.
      */
     OptionalLong oldestIfWanted(GroupQueueKey queue) {
-        ConsumerGroupTable applied = consuming.parts().applied();
-        QueueMessageSource queues = consuming.queueMessages();
+        ConsumerGroupTable applied = service.parts().applied();
+        QueueMessageSource queues = service.queueMessages();
         long oldest = queues.minOffset(queue.topicId(), queue.queueId());
         PerUserLruCache.Key key = PerUserLruCache.key(queue.group(), Integer.toString(queue.topicId()));
         boolean begun = applied.hasProgress(queue.group(), queue.topicId());
         if (!begun) {
-            beganMillis.put(key, consuming.nowMillis());
+            beganMillis.put(key, service.nowMillis());
         }
         // Offsets in other queues do not prove that this queue's messages are new to the group, so compare their time
         // with the time when the group began to read.

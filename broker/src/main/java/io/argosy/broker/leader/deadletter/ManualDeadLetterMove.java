@@ -1,6 +1,7 @@
 package io.argosy.broker.leader.deadletter;
 
-import io.argosy.broker.leader.deadletter.DeadLetterMover.MoveMode;
+import static io.argosy.broker.leader.deadletter.DeadLetterMover.MoveMode.BY_OPERATOR;
+
 import io.argosy.broker.leader.deadletter.DeadLetterOperations.MoveResult;
 import io.argosy.broker.leader.deadletter.DeadLetterOperations.MoveStatus;
 import io.argosy.broker.leader.leases.LeaderSubscriptions;
@@ -79,8 +80,8 @@ public final class ManualDeadLetterMove {
             return;
         }
         GroupQueueKey queue = new GroupQueueKey(group, topic.get().topicId(), queueId);
-        ManualDeadLetterMove burying = new ManualDeadLetterMove(deadLetters, topic.get(), queue, offset, answer);
-        deadLetters.term.executeAsLeader(burying::checkGroup, burying::notLeader);
+        ManualDeadLetterMove move = new ManualDeadLetterMove(deadLetters, topic.get(), queue, offset, answer);
+        deadLetters.term.executeAsLeader(move::checkGroup, move::notLeader);
     }
 
     private void fail(MoveStatus outcome, String problem) {
@@ -134,21 +135,21 @@ public final class ManualDeadLetterMove {
                 () -> deadLetters.term.enter(queue.group(), topic, this::move, this::notLeader), this::notLeader);
     }
 
-    private void move(ActiveSubscription room) {
+    private void move(ActiveSubscription active) {
         long now = leases.clock().millis();
-        room.subscription.held.expire(now);
+        active.subscription.held.expire(now);
         held = groupHash == 0
                 ? OptionalLong.empty()
-                : room.subscription.held.otherBlocker(queue.queueId(), offset, groupHash);
+                : active.subscription.held.otherBlocker(queue.queueId(), offset, groupHash);
         heldBy = held.isEmpty()
                 ? ""
-                : room.subscription
+                : active.subscription
                         .held
                         .progress(queue.queueId())
                         .flatMap(progress -> progress.lease(held.getAsLong()))
                         .map(lease -> ClientKey.clientId(lease.clientId()))
                         .orElse("");
-        Optional<Lease> lease = room.subscription.held.forceReserve(
+        Optional<Lease> lease = active.subscription.held.forceReserve(
                 queue.queueId(), offset, now + RESERVED_MILLIS, deadLetters.term.nextNonce());
         if (lease.isEmpty()) {
             fail(MoveStatus.REFUSED, "consumer group " + queue.group() + " has already finished with this message");
@@ -156,17 +157,16 @@ public final class ManualDeadLetterMove {
         }
         tries++;
         Consumer<String> done =
-                problem -> onMoved(room, ClientKey.clientId(lease.get().clientId()), problem);
-        deadLetters.add(
-                new DeadLetterMover.MoveRequest(room, queue, offset, lease.get(), REASON, MoveMode.BY_OPERATOR, done));
-        room.wake();
+                problem -> onMoved(active, ClientKey.clientId(lease.get().clientId()), problem);
+        deadLetters.add(new DeadLetterMover.MoveRequest(active, queue, offset, lease.get(), REASON, BY_OPERATOR, done));
+        active.wake();
     }
 
-    private void onMoved(ActiveSubscription room, String clientId, String problem) {
-        if (room.closed()) {
+    private void onMoved(ActiveSubscription active, String clientId, String problem) {
+        if (active.closed()) {
             notLeader();
         } else if (problem.equals(DeadLetterMover.CONFLICT) && tries < TRIES) {
-            move(room);
+            move(active);
         } else if (!problem.isEmpty()) {
             fail(MoveStatus.REFUSED, "the message was not moved: " + problem);
         } else {

@@ -1,5 +1,9 @@
 package io.argosy.broker.leader.deadletter;
 
+import static io.argosy.wire.name.DeadLetterProperties.ORIGIN_TOPIC;
+import static io.argosy.wire.name.DeadLetterProperties.RETRY_TOPIC;
+
+import io.argosy.broker.leader.deadletter.DeadLetterMover.MoveMode;
 import io.argosy.broker.leader.deadletter.DeadLetterOperations.DeadLetterPage;
 import io.argosy.broker.leader.deadletter.DeadLetterOperations.DeadLetterRef;
 import io.argosy.broker.leader.deadletter.DeadLetterOperations.RedriveOptions;
@@ -12,7 +16,6 @@ import io.argosy.broker.state.filter.MessageFilter;
 import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.group.Lease;
 import io.argosy.broker.state.topic.TopicView;
-import io.argosy.wire.name.DeadLetterProperties;
 import io.argosy.wire.name.ResourceNames;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -103,9 +106,7 @@ public final class RedriveJob {
      */
     static String destination(String group, EditableMessage letter) {
         String retries = ResourceNames.RETRY_PREFIX + group;
-        return retries.equals(letter.property(DeadLetterProperties.RETRY_TOPIC, ""))
-                ? retries
-                : letter.property(DeadLetterProperties.ORIGIN_TOPIC, "");
+        return retries.equals(letter.property(RETRY_TOPIC, "")) ? retries : letter.property(ORIGIN_TOPIC, "");
     }
 
     private static boolean isAtItsEnd(DeadLetterPage page, int queueId) {
@@ -115,16 +116,16 @@ public final class RedriveJob {
     private void enter(TopicView topic, List<DeadLetterRef> letters) {
         String group = ResourceNames.REDRIVE_PREFIX + owner;
         term.ensureGroup(group);
-        term.enter(group, topic, room -> entered(room, topic, letters), this::notLeader);
+        term.enter(group, topic, active -> entered(active, topic, letters), this::notLeader);
     }
 
     private void notLeader() {
         answer.accept(new RedriveResult(false, 0, ""));
     }
 
-    private void entered(ActiveSubscription room, TopicView topic, List<DeadLetterRef> letters) {
+    private void entered(ActiveSubscription active, TopicView topic, List<DeadLetterRef> letters) {
         remaining = letters.size();
-        room.subscription.held.expire(deadLetters.leases.clock().millis());
+        active.subscription.held.expire(deadLetters.leases.clock().millis());
         Map<String, Deque<DeadLetterRef>> byGroup = new HashMap<>();
         Collection<Deque<DeadLetterRef>> lanes = new ArrayList<>();
         for (DeadLetterRef letter : letters) {
@@ -136,50 +137,49 @@ public final class RedriveJob {
             }
             lane.addLast(letter);
         }
-        lanes.forEach(lane -> next(room, topic, lane));
-        room.wake();
+        lanes.forEach(lane -> next(active, topic, lane));
+        active.wake();
     }
 
     /** Moves the next message of a message group that has not been redriven yet. */
-    private void next(ActiveSubscription room, TopicView topic, Deque<DeadLetterRef> lane) {
+    private void next(ActiveSubscription active, TopicView topic, Deque<DeadLetterRef> lane) {
         while (!lane.isEmpty()) {
             DeadLetterRef letter = lane.removeFirst();
-            Optional<Lease> lease = lease(room, topic, letter);
+            Optional<Lease> lease = lease(active, topic, letter);
             if (lease.isPresent()) {
                 deadLetters.add(new DeadLetterMover.MoveRequest(
-                        room,
-                        new GroupQueueKey(room.key.group(), topic.topicId(), letter.queueId()),
+                        active,
+                        new GroupQueueKey(active.key.group(), topic.topicId(), letter.queueId()),
                         letter.offset(),
                         lease.get(),
                         "",
-                        options.onlyThisGroup()
-                                ? DeadLetterMover.MoveMode.BACK_TO_GROUP
-                                : DeadLetterMover.MoveMode.BACK,
+                        options.onlyThisGroup() ? MoveMode.BACK_TO_GROUP : MoveMode.BACK,
                         options.guard(),
-                        failure -> onMoveDone(room, topic, lane, failure)));
+                        failure -> onMoveDone(active, topic, lane, failure)));
                 return;
             }
             remaining--;
         }
         if (remaining == 0) {
-            answer.accept(new RedriveResult(!room.closed(), moved, problem));
+            answer.accept(new RedriveResult(!active.closed(), moved, problem));
         }
     }
 
-    private Optional<Lease> lease(ActiveSubscription room, TopicView topic, DeadLetterRef letter) {
+    private Optional<Lease> lease(ActiveSubscription active, TopicView topic, DeadLetterRef letter) {
         LeaseContext leases = deadLetters.leases;
-        boolean exists = !room.closed()
+        boolean exists = !active.closed()
                 && letter.queueId() >= 0
                 && letter.queueId() < topic.queueCount()
                 && letter.offset() >= 0
                 && letter.offset() < leases.queueMessages().maxOffset(topic.topicId(), letter.queueId());
         long untilMillis = leases.clock().millis() + LEASE_MILLIS;
         return exists
-                ? room.subscription.held.forceReserve(letter.queueId(), letter.offset(), untilMillis, term.nextNonce())
+                ? active.subscription.held.forceReserve(
+                        letter.queueId(), letter.offset(), untilMillis, term.nextNonce())
                 : Optional.empty();
     }
 
-    private void onMoveDone(ActiveSubscription room, TopicView topic, Deque<DeadLetterRef> lane, String failure) {
+    private void onMoveDone(ActiveSubscription active, TopicView topic, Deque<DeadLetterRef> lane, String failure) {
         remaining--;
         if (failure.isEmpty()) {
             moved++;
@@ -188,6 +188,6 @@ public final class RedriveJob {
             remaining -= lane.size();
             lane.clear();
         }
-        next(room, topic, lane);
+        next(active, topic, lane);
     }
 }

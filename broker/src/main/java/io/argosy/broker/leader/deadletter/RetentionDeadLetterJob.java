@@ -3,8 +3,8 @@ package io.argosy.broker.leader.deadletter;
 import io.argosy.broker.leader.deadletter.DeadLetterMover.MoveMode;
 import io.argosy.broker.leader.deadletter.DeadLetterMover.MoveRequest;
 import io.argosy.broker.leader.leases.EventLoop;
-import io.argosy.broker.leader.leases.LeaderSubscriptions;
 import io.argosy.broker.leader.leases.LeaderSubscriptions.ActiveSubscription;
+import io.argosy.broker.leader.leases.LeaderSubscriptions.GroupTopicKey;
 import io.argosy.broker.leader.leases.LeaseContext;
 import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.group.Lease;
@@ -63,7 +63,7 @@ public final class RetentionDeadLetterJob {
     private final DeadLetterMover deadLetters;
     private final BooleanSupplier full;
     private final Runnable then;
-    private final Deque<Map.Entry<LeaderSubscriptions.GroupTopicKey, Map<Integer, Long>>> groups = new ArrayDeque<>();
+    private final Deque<Map.Entry<GroupTopicKey, Map<Integer, Long>>> groups = new ArrayDeque<>();
     private EventLoop.Timer timeout = () -> {};
     private boolean finished;
     private int begun;
@@ -74,9 +74,9 @@ public final class RetentionDeadLetterJob {
         this.leases = deadLetters.leases;
         this.full = full;
         this.then = then;
-        Map<LeaderSubscriptions.GroupTopicKey, Map<Integer, Long>> byGroup = new HashMap<>();
+        Map<GroupTopicKey, Map<Integer, Long>> byGroup = new HashMap<>();
         deleted.forEach((queue, stays) -> byGroup.computeIfAbsent(
-                        new LeaderSubscriptions.GroupTopicKey(queue.group(), queue.topicId()), key -> new HashMap<>())
+                        new GroupTopicKey(queue.group(), queue.topicId()), key -> new HashMap<>())
                 .put(queue.queueId(), stays));
         groups.addAll(byGroup.entrySet());
     }
@@ -118,8 +118,8 @@ public final class RetentionDeadLetterJob {
             end();
             return;
         }
-        Map.Entry<LeaderSubscriptions.GroupTopicKey, Map<Integer, Long>> group = groups.removeFirst();
-        LeaderSubscriptions.GroupTopicKey key = group.getKey();
+        Map.Entry<GroupTopicKey, Map<Integer, Long>> group = groups.removeFirst();
+        GroupTopicKey key = group.getKey();
         Runnable whenOver = () -> leases.loop().execute(this::next);
         // Skip dead-letter topics: their messages are deleted at the end of their retention, and not dead-lettered
         // again.

@@ -8,6 +8,7 @@ import io.argosy.broker.state.topic.TopicView;
 import io.argosy.wire.name.ResourceNames;
 import java.util.Collection;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -189,11 +190,8 @@ final class FilterScanScheduler implements SubscriptionFilters.FilterEnvironment
             loop.at(loop.nanoTime() + RETRY_NANOS, () -> whileOpen(still -> scan(queueId, ahead, limit)));
             return;
         }
-        opened.subscription.scanned(
-                queueId,
-                ahead,
-                found.end(),
-                found.matches().stream().map(StoredMessage::offset).toList());
+        List<Long> offsets = found.matches().stream().map(StoredMessage::offset).toList();
+        opened.subscription.scanned(queueId, ahead, found.end(), offsets);
         opened.wake();
     }
 }

@@ -61,12 +61,8 @@ public record FilterScanner(QueueMessageSource queueMessages, Executor workers) 
     GroupHashes groups(int topicId, int queueId, long from, long limit) {
         long first = Math.max(from, queueMessages.minOffset(topicId, queueId));
         List<Integer> hashes = new ArrayList<>();
-        long end = queueMessages.groups(
-                topicId,
-                queueId,
-                first,
-                (int) Math.min(Math.max(0, limit - first), INDEX_MESSAGES),
-                (offset, hash) -> hashes.add(hash));
+        int maxCount = (int) Math.min(Math.max(0, limit - first), INDEX_MESSAGES);
+        long end = queueMessages.groups(topicId, queueId, first, maxCount, (offset, hash) -> hashes.add(hash));
         // Messages that retention deleted in the meantime are missing at the start.
         return new GroupHashes(queueMessages.minOffset(topicId, queueId), end - hashes.size(), hashes);
     }

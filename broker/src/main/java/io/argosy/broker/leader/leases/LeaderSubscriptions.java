@@ -644,8 +644,7 @@ public final class LeaderSubscriptions {
                 proposer.later(queue, change);
             }
         };
-        GroupAttemptLimit ends =
-                new GroupAttemptLimit(key.group, topic.name().startsWith(ResourceNames.DEAD_LETTER_PREFIX));
+        var ends = new GroupAttemptLimit(key.group, topic.name().startsWith(ResourceNames.DEAD_LETTER_PREFIX));
         SubscriptionHistory history = histories.computeIfAbsent(
                 key,
                 first -> new SubscriptionHistory(new FailureBackoff(

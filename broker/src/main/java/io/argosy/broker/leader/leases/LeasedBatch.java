@@ -43,18 +43,18 @@ public final class LeasedBatch {
         return slices.get(0).lease().attemptKey();
     }
 
-    void add(LeasedRange slice) {
-        messages += slice.count;
+    void add(LeasedRange range) {
+        messages += range.count;
         int last = slices.size() - 1;
         if (last >= 0) {
             LeasedRange before = slices.get(last);
-            if (before.queue == slice.queue
-                    && before.first + before.count == slice.first
-                    && before.lease.equals(slice.lease)) {
-                slices.set(last, new LeasedRange(slice.queue, before.first, before.count + slice.count, slice.lease));
+            if (before.queue == range.queue
+                    && before.first + before.count == range.first
+                    && before.lease.equals(range.lease)) {
+                slices.set(last, new LeasedRange(range.queue, before.first, before.count + range.count, range.lease));
                 return;
             }
         }
-        slices.add(slice);
+        slices.add(range);
     }
 }

@@ -44,7 +44,7 @@ public final class ProgressReplicator {
 
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-    private final CommandProposer proposals;
+    private final CommandProposer proposer;
     private final EventLoop loop;
     private final InstantSource clock;
 
@@ -57,8 +57,8 @@ public final class ProgressReplicator {
     private Optional<Runnable> whenIdle = Optional.empty();
     private Runnable onLost = () -> {};
 
-    public ProgressReplicator(CommandProposer proposals, EventLoop loop, InstantSource clock) {
-        this.proposals = proposals;
+    public ProgressReplicator(CommandProposer proposer, EventLoop loop, InstantSource clock) {
+        this.proposer = proposer;
         this.loop = loop;
         this.clock = clock;
     }
@@ -211,7 +211,7 @@ public final class ProgressReplicator {
     }
 
     private void send(InFlightEntry entry) {
-        proposals.propose(entry.payload, Object.class, outcome -> loop.execute(() -> decided(entry, outcome)));
+        proposer.propose(entry.payload, Object.class, outcome -> loop.execute(() -> decided(entry, outcome)));
     }
 
     private void decided(InFlightEntry entry, Outcome<?> outcome) {

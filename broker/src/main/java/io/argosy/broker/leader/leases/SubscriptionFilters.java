@@ -219,22 +219,22 @@ final class SubscriptionFilters {
             queue.generation = generation;
             queue.settled = 0;
         }
-        QueueMatches judges = new QueueMatches(
+        QueueMatches matches = new QueueMatches(
                 audience.present.stream().map(filter -> of(queue, filter)).toList(),
                 audience.absent.stream()
                         .map(filter -> of(absent, queue, filter))
                         .toList());
         if (audience.present.stream().anyMatch(MessageFilter::isAll)) {
-            return Optional.of(judges);
+            return Optional.of(matches);
         }
         long furthest =
-                judges.present.stream().mapToLong(FilterMatches::end).max().orElse(0);
-        judges.present.stream()
+                matches.present.stream().mapToLong(FilterMatches::end).max().orElse(0);
+        matches.present.stream()
                 .filter(ahead -> ahead.end() < furthest
                         && (queue.groups.isPresent() || ahead.next().isEmpty()))
                 .forEach(ahead -> scanMore(queue, ahead, limit));
-        judges.absent.stream().filter(ahead -> ahead.end() < furthest).forEach(ahead -> scanMore(queue, ahead, limit));
-        return Optional.of(judges);
+        matches.absent.stream().filter(ahead -> ahead.end() < furthest).forEach(ahead -> scanMore(queue, ahead, limit));
+        return Optional.of(matches);
     }
 
     private static void keep(Map<MessageFilter, FilterMatches> known, Set<MessageFilter> filters) {

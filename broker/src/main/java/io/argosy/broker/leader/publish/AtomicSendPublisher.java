@@ -44,21 +44,21 @@ public final class AtomicSendPublisher implements AtomicPublisher {
 
     private static final int TOPICS_MAX = 100;
 
-    private final CommandProposer proposals;
-    private final PublishTopicResolver topicDoor;
+    private final CommandProposer proposer;
+    private final PublishTopicResolver resolver;
     private final FeatureLevel features;
     private final AtomicAckClaimer inputs;
     private final InstantSource clock;
     private final AtomicInteger roundRobin = new AtomicInteger();
 
     public AtomicSendPublisher(
-            CommandProposer proposals,
-            PublishTopicResolver topicDoor,
+            CommandProposer proposer,
+            PublishTopicResolver resolver,
             FeatureLevel features,
             AtomicAckClaimer inputs,
             InstantSource clock) {
-        this.proposals = proposals;
-        this.topicDoor = topicDoor;
+        this.proposer = proposer;
+        this.resolver = resolver;
         this.features = features;
         this.inputs = inputs;
         this.clock = clock;
@@ -105,8 +105,7 @@ public final class AtomicSendPublisher implements AtomicPublisher {
                 if (!scan.scan(request.messages().get(i))) {
                     return error(ErrorCode.MESSAGE_CORRUPTED, "message " + i + ": " + scan.problem());
                 }
-                IncomingMessage message =
-                        new IncomingMessage(scan, i, Namespaces.join(context.namespace(), scan.topic()), false);
+                var message = new IncomingMessage(scan, i, Namespaces.join(context.namespace(), scan.topic()), false);
                 Optional<BrokerError> broken = message.error.or(() -> message.until.flatMap(until -> error(
                         ErrorCode.UNSUPPORTED, "an atomic send cannot contain a delayed or transactional message")));
                 if (broken.isPresent()) {
@@ -148,7 +147,7 @@ public final class AtomicSendPublisher implements AtomicPublisher {
                 return;
             }
             String name = names.next();
-            topicDoor.find(context, name, TopicType.NORMAL, found -> {
+            resolver.find(context, name, TopicType.NORMAL, found -> {
                 if (found instanceof Outcome.Done<TopicView> topic) {
                     topics.put(name, topic.result());
                     findNext(names);
@@ -213,9 +212,8 @@ public final class AtomicSendPublisher implements AtomicPublisher {
                     count = 0;
                 }
             }
-            ConditionalEnqueue release =
-                    new ConditionalEnqueue(now, new ConditionalEnqueue.AtomicSend(places, leases), batch.build());
-            proposals.propose(release, AtomicSendResult.class, outcome -> {
+            var release = new ConditionalEnqueue(now, new ConditionalEnqueue.AtomicSend(places, leases), batch.build());
+            proposer.propose(release, AtomicSendResult.class, outcome -> {
                 if (outcome instanceof Outcome.Done<AtomicSendResult> done) {
                     committed(done.result(), settled);
                 } else {

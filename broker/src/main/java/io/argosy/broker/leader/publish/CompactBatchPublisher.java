@@ -1,6 +1,8 @@
 package io.argosy.broker.leader.publish;
 
 import static io.argosy.broker.leader.publish.MessageValidator.error;
+import static io.argosy.server.listener.ClientListenerFactory.BODY_BYTES_MAX;
+import static io.argosy.server.listener.ClientListenerFactory.REQUEST_BYTES_MAX;
 
 import io.argosy.broker.api.BatchPublisher;
 import io.argosy.broker.api.BrokerError;
@@ -21,7 +23,6 @@ import io.argosy.broker.state.message.MessageScanner;
 import io.argosy.broker.state.queue.MultiQueuePublishOutcome;
 import io.argosy.broker.state.queue.PublishOutcome;
 import io.argosy.broker.state.topic.TopicView;
-import io.argosy.server.listener.ClientListenerFactory;
 import io.argosy.wire.batch.BodyCodec;
 import io.argosy.wire.batch.CompactBatch;
 import io.argosy.wire.batch.CompactBatchCursor;
@@ -198,17 +199,15 @@ public record CompactBatchPublisher(
         if (sound.shortestBodyBytes() == 0) {
             return error(ErrorCode.MESSAGE_BODY_EMPTY, "a body is empty");
         }
-        if (sound.longestBodyBytes() > ClientListenerFactory.BODY_BYTES_MAX) {
+        if (sound.longestBodyBytes() > BODY_BYTES_MAX) {
             return error(
                     ErrorCode.MESSAGE_BODY_TOO_LARGE,
-                    "a body has " + sound.longestBodyBytes() + " bytes, at most " + ClientListenerFactory.BODY_BYTES_MAX
-                            + " are allowed");
+                    "a body has " + sound.longestBodyBytes() + " bytes, at most " + BODY_BYTES_MAX + " are allowed");
         }
-        if (payload.remaining() > ClientListenerFactory.REQUEST_BYTES_MAX) {
+        if (payload.remaining() > REQUEST_BYTES_MAX) {
             return error(
                     ErrorCode.PAYLOAD_TOO_LARGE,
-                    "the batch has " + payload.remaining() + " bytes, at most "
-                            + ClientListenerFactory.REQUEST_BYTES_MAX + " are allowed");
+                    "the batch has " + payload.remaining() + " bytes, at most " + REQUEST_BYTES_MAX + " are allowed");
         }
         CompactBatch batch = sound.batch();
         if (batch.hasGroups() && CompactBatchExpander.bytesMax(batch) > EXPANDED_BYTES_MAX) {

@@ -1,5 +1,7 @@
 package io.argosy.broker.leader.publish;
 
+import static io.argosy.broker.state.message.MessageScanner.TYPE_TRANSACTION;
+
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.Publisher.MessageResult;
 import io.argosy.broker.state.command.EnqueueCondition;
@@ -72,9 +74,7 @@ final class IncomingMessage {
             return Optional.of(new EnqueueCondition.Time(
                     SystemPropertyReader.deliveryMillisOf(scan.bytes(), scan.messagePosition(), scan.messageLength())));
         }
-        return scan.messageType() == MessageScanner.TYPE_TRANSACTION
-                ? Optional.of(new EnqueueCondition.Commit())
-                : Optional.empty();
+        return scan.messageType() == TYPE_TRANSACTION ? Optional.of(new EnqueueCondition.Commit()) : Optional.empty();
     }
 
     boolean isRejected() {

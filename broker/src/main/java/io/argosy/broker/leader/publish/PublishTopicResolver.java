@@ -42,7 +42,7 @@ public final class PublishTopicResolver {
      */
     private static final int READERS_MAX = 1000;
 
-    private final CommandProposer proposals;
+    private final CommandProposer proposer;
     private final TopicAccessChecker uses;
     private final AutoCreate autoCreate;
     private final Duration retention;
@@ -59,7 +59,7 @@ public final class PublishTopicResolver {
      * @param maySpread whether the feature level allows a {@link ExtendTopicToGroup} command
      */
     public PublishTopicResolver(
-            CommandProposer proposals,
+            CommandProposer proposer,
             TopicTable topics,
             TopicAccessChecker uses,
             AutoCreate autoCreate,
@@ -68,7 +68,7 @@ public final class PublishTopicResolver {
             BooleanSupplier maySpread,
             WriteGate gate,
             InstantSource clock) {
-        this.proposals = proposals;
+        this.proposer = proposer;
         this.uses = uses;
         this.autoCreate = autoCreate;
         this.retention = retention;
@@ -186,7 +186,7 @@ public final class PublishTopicResolver {
             listener.accept(new Outcome.Rejected<>(overQuota.get()));
             return;
         }
-        proposals.propose(
+        proposer.propose(
                 creation(name, queueCount, type),
                 TopicCommandOutcome.class,
                 outcome -> listener.accept(outcome.then(result -> {

@@ -84,7 +84,7 @@ final class SendBatcher {
         }
     }
 
-    private final CommandProposer proposals;
+    private final CommandProposer proposer;
     private final InstantSource clock;
 
     // This object's lock guards the following fields and their contents.
@@ -93,8 +93,8 @@ final class SendBatcher {
 
     private long gatheredBytes;
 
-    SendBatcher(CommandProposer proposals, InstantSource clock) {
-        this.proposals = proposals;
+    SendBatcher(CommandProposer proposer, InstantSource clock) {
+        this.proposer = proposer;
         this.clock = clock;
     }
 
@@ -102,10 +102,10 @@ final class SendBatcher {
      * Adds the messages to the buffer of their client and queue. They are proposed immediately, unless that buffer has
      * a log entry in flight and can collect more. The caller must not hold a lock.
      */
-    void add(LaneKey way, Producer producer, RequestPart share, long nowMillis) {
+    void add(LaneKey key, Producer producer, RequestPart share, long nowMillis) {
         Lane lane;
         synchronized (this) {
-            lane = lanes.computeIfAbsent(way, Lane::new);
+            lane = lanes.computeIfAbsent(key, Lane::new);
             PendingEntry last = lane.waiting.peekLast();
             if (last == null || !last.producer.equals(producer) || last.weight + share.weight() > ENTRY_BYTES) {
                 last = new PendingEntry(producer, nowMillis);
@@ -120,7 +120,7 @@ final class SendBatcher {
 
     private final class Lane {
 
-        private final LaneKey way;
+        private final LaneKey key;
         private final SerialRunner steps = new SerialRunner(SendBatcher.this, this::nextStep);
         /** The entries that are not proposed yet. Only the last one accepts more messages. */
         private final Deque<PendingEntry> waiting = new ArrayDeque<>(2);
@@ -133,15 +133,15 @@ final class SendBatcher {
          */
         private boolean interrupted;
 
-        Lane(LaneKey way) {
-            this.way = way;
+        Lane(LaneKey key) {
+            this.key = key;
         }
 
         private Optional<Runnable> nextStep() {
             PendingEntry first = waiting.peek();
             if (first == null) {
                 if (inFlight == 0) {
-                    lanes.remove(way, this);
+                    lanes.remove(key, this);
                 }
                 return Optional.empty();
             }
@@ -158,8 +158,8 @@ final class SendBatcher {
                 return Optional.of(() -> first.complete(new Outcome.NotLeader<>(Optional.empty())));
             }
             inFlight++;
-            return Optional.of(() -> proposals.propose(
-                    first.command(way, nowMillis), PublishOutcome.class, outcome -> decided(first, outcome)));
+            return Optional.of(() -> proposer.propose(
+                    first.command(key, nowMillis), PublishOutcome.class, outcome -> decided(first, outcome)));
         }
 
         private void decided(PendingEntry entry, Outcome<PublishOutcome> outcome) {
@@ -186,7 +186,7 @@ final class SendBatcher {
             this.sinceMillis = sinceMillis;
         }
 
-        Command command(LaneKey way, long nowMillis) {
+        Command command(LaneKey key, long nowMillis) {
             int count = 0;
             int bytes = 0;
             for (RequestPart share : shares) {
@@ -194,7 +194,7 @@ final class SendBatcher {
                 bytes += share.messageBytes;
             }
             PublishBatch.Builder batch = new PublishBatch.Builder(
-                    way.topicId, way.queueId, nowMillis, ClientHash.of(producer.name), count, bytes);
+                    key.topicId, key.queueId, nowMillis, ClientHash.of(producer.name), count, bytes);
             List<EnqueueCondition> untils = new ArrayList<>(0);
             for (RequestPart share : shares) {
                 for (IncomingMessage message : share.messages) {

@@ -82,12 +82,13 @@ final class GroupMembership {
     }
 
     private static MemberSet union(List<MemberSet> parts) {
+        List<String> memberIds = parts.stream()
+                .flatMap(part -> part.ids().stream())
+                .distinct()
+                .sorted()
+                .toList();
         return new MemberSet(
-                parts.stream()
-                        .flatMap(part -> part.ids().stream())
-                        .distinct()
-                        .sorted()
-                        .toList(),
+                memberIds,
                 parts.stream().flatMap(part -> part.subscriptions().stream()).toList());
     }
 

@@ -14,13 +14,9 @@ record RemotingGroupMember(
         String id, String client, MemberSubscription subscription, ConsumerMode mode, int replicaId, String address) {
 
     static RemotingGroupMember of(String client, WatchRequest request) {
+        var subscribed = MemberSubscription.of(request);
         return new RemotingGroupMember(
-                request.member(),
-                client,
-                MemberSubscription.of(request),
-                request.mode(),
-                request.replicaId(),
-                request.address());
+                request.member(), client, subscribed, request.mode(), request.replicaId(), request.address());
     }
 
     /**

@@ -1,5 +1,7 @@
 package io.argosy.broker.leader.remoting;
 
+import static io.argosy.server.remoting.RemotingProperties.RETRY_TOPIC;
+
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.leader.consume.RemotingConsumerCoordinator;
 import io.argosy.broker.leader.core.MonotonicScheduler;
@@ -10,7 +12,6 @@ import io.argosy.broker.state.queue.StoredMessage;
 import io.argosy.proto.v1.ConsumerMode;
 import io.argosy.proto.v1.FilterSummary;
 import io.argosy.proto.v1.MemberConflict;
-import io.argosy.server.remoting.RemotingProperties;
 import io.argosy.server.session.ClientKey;
 import io.argosy.wire.name.Namespaces;
 import java.io.IOException;
@@ -230,8 +231,7 @@ public final class RemotingGroupRegistry implements RemotingConsumerCoordinator 
         }
         try {
             EditableMessage message = EditableMessage.parse(stored.bytes().duplicate());
-            String topic =
-                    Namespaces.join(caller.namespace(), message.remotingProperty(RemotingProperties.RETRY_TOPIC));
+            String topic = Namespaces.join(caller.namespace(), message.remotingProperty(RETRY_TOPIC));
             String tag = message.tag();
             return !own.get().mayMatch(topic, tag)
                     && membership.sets().stream().anyMatch(set -> set.mayMatch(topic, tag));

@@ -1,9 +1,11 @@
 package io.argosy.broker.leader.retention;
 
+import static io.argosy.broker.state.command.ResolveDeletion.purgeGroup;
+import static io.argosy.broker.state.command.ResolveDeletion.purgeTopic;
+
 import io.argosy.broker.leader.core.CommandProposer;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.command.Command;
-import io.argosy.broker.state.command.ResolveDeletion;
 import java.time.InstantSource;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
@@ -24,7 +26,7 @@ public final class DeletedResourcePurger {
     private static final int ENDS_MAX = 500;
 
     private final ReplicatedState state;
-    private final CommandProposer proposals;
+    private final CommandProposer proposer;
     private final BooleanSupplier active;
     private final InstantSource clock;
     private final AtomicInteger inFlight = new AtomicInteger();
@@ -36,9 +38,9 @@ public final class DeletedResourcePurger {
      * @param active whether this replica is the leader and would have detected a wrong clock
      */
     public DeletedResourcePurger(
-            ReplicatedState state, CommandProposer proposals, BooleanSupplier active, InstantSource clock) {
+            ReplicatedState state, CommandProposer proposer, BooleanSupplier active, InstantSource clock) {
         this.state = state;
-        this.proposals = proposals;
+        this.proposer = proposer;
         this.active = active;
         this.clock = clock;
     }
@@ -54,23 +56,19 @@ public final class DeletedResourcePurger {
                 .deleted()
                 .takeWhile(topic -> topic.deletedUntilMillis() <= now)
                 .limit(ENDS_MAX)
-                .forEach(topic -> purge(
-                        "topic",
-                        topic.name(),
-                        ResolveDeletion.purgeTopic(now, topic.topicId(), topic.deletedUntilMillis())));
+                .forEach(topic ->
+                        purge("topic", topic.name(), purgeTopic(now, topic.topicId(), topic.deletedUntilMillis())));
         state.progress().deleted().stream()
                 .filter(group -> group.untilMillis() <= now)
                 .limit(ENDS_MAX)
-                .forEach(group -> purge(
-                        "consumer group",
-                        group.name(),
-                        ResolveDeletion.purgeGroup(now, group.groupId(), group.untilMillis())));
+                .forEach(group ->
+                        purge("consumer group", group.name(), purgeGroup(now, group.groupId(), group.untilMillis())));
     }
 
     /** Proposes one purge. The next check retries it if it fails. */
     private void purge(String kind, String name, Command command) {
         inFlight.incrementAndGet();
-        proposals.propose(command, outcome -> {
+        proposer.propose(command, outcome -> {
             inFlight.decrementAndGet();
             if (outcome.isDone()) {
                 log.info("the restore period of a deleted {} has expired name={}", kind, name);

@@ -2,6 +2,7 @@ package io.argosy.broker.leader.session;
 
 import io.argosy.broker.api.MessageSelector;
 import io.argosy.broker.leader.core.LeaderMemoryBudget;
+import io.argosy.broker.leader.session.ClientDescription.DepartureKind;
 import io.argosy.broker.leader.session.ClientDescription.TruncatedTopicList;
 import io.argosy.broker.leader.session.TopicListPool.SharedFilter;
 import io.argosy.broker.leader.session.TopicListPool.TopicList;
@@ -553,7 +554,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
                 client.replica,
                 Duration.ofNanos(Math.max(0, nowNanos - client.seenNanos)),
                 client.rate.map(taking -> taking.perSecond(nowNanos)).orElse(0.0),
-                ClientDescription.DepartureKind.NONE,
+                DepartureKind.NONE,
                 Duration.ZERO);
     }
 
@@ -563,7 +564,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
                 .orElse(client.writesElsewhere);
     }
 
-    private void left(String clientId, TrackedClient client, ClientDescription.DepartureKind how) {
+    private void left(String clientId, TrackedClient client, DepartureKind how) {
         if (client.isIdentified()) {
             long nowNanos = nanoClock.getAsLong();
             departures.add(clientId, seen(clientId, client, nowNanos).ended(how), nowNanos);
@@ -652,7 +653,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         clients.forEach((clientId, client) -> {
             if (nowNanos - client.seenNanos >= EXPIRY.toNanos() && clients.remove(clientId, client)) {
                 if (!client.gone) {
-                    left(clientId, client, ClientDescription.DepartureKind.SILENCE);
+                    left(clientId, client, DepartureKind.SILENCE);
                 }
                 forget(clientId, client);
                 if (!client.gone) {
@@ -826,12 +827,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         TrackedClient client = getOrAdd(clientId);
         if (!client.gone) {
             client.gone = true;
-            left(
-                    clientId,
-                    client,
-                    client.goneFromHere
-                            ? ClientDescription.DepartureKind.SILENCE
-                            : ClientDescription.DepartureKind.GOODBYE);
+            left(clientId, client, client.goneFromHere ? DepartureKind.SILENCE : DepartureKind.GOODBYE);
             notifyGone(clientId);
         }
     }

@@ -235,11 +235,10 @@ public final class QueueAssignmentCoordinator implements QueueAssignments {
             Predicate<String> wasThere =
                     groups.hasAllSharers.getAsBoolean() ? Set.copyOf(groups.names.get())::contains : any -> true;
             sharedBefore = (group, topic) -> topicIds.contains(topic.topicId()) && wasThere.test(group);
-            MonotonicScheduler.Handle unused = timers.schedule(
-                    QueueRebalancer.WAIT_MAX
-                            .plus(QueueRebalancer.SESSION_TIMEOUT)
-                            .toNanos(),
-                    () -> settle(view.term()));
+            long delayNanos = QueueRebalancer.WAIT_MAX
+                    .plus(QueueRebalancer.SESSION_TIMEOUT)
+                    .toNanos();
+            MonotonicScheduler.Handle unused = timers.schedule(delayNanos, () -> settle(view.term()));
         }
     }
 

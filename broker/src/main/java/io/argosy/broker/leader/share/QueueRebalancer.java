@@ -98,35 +98,35 @@ final class QueueRebalancer {
         return members.containsKey(member);
     }
 
-    void poll(MemberRequest question, Completion<BitSet> answer) {
-        boolean joins = !members.containsKey(question.member);
-        Member member = members.computeIfAbsent(question.member, name -> new Member());
-        if (question.sequence < member.sequence) {
-            answer.complete(question.held);
+    void poll(MemberRequest request, Completion<BitSet> answer) {
+        boolean joins = !members.containsKey(request.member);
+        Member member = members.computeIfAbsent(request.member, name -> new Member());
+        if (request.sequence < member.sequence) {
+            answer.complete(request.held);
             return;
         }
         respond(member, member.reported);
         member.stopTimers();
-        member.user = question.user;
-        member.sequence = question.sequence;
-        member.reported = question.held;
+        member.user = request.user;
+        member.sequence = request.sequence;
+        member.reported = request.held;
         member.waiting = Optional.of(answer);
-        member.pollTimer = timers.schedule(question.maxWait.toNanos(), () -> respond(member, member.reported));
+        member.pollTimer = timers.schedule(request.maxWait.toNanos(), () -> respond(member, member.reported));
         member.sessionTimer = timers.schedule(
-                question.maxWait.plus(SESSION_TIMEOUT).toNanos(), () -> leave(question.member, question.sequence));
+                request.maxWait.plus(SESSION_TIMEOUT).toNanos(), () -> leave(request.member, request.sequence));
 
-        BitSet reads = (BitSet) question.held.clone();
+        BitSet reads = (BitSet) request.held.clone();
         members.values().stream().filter(other -> other != member).forEach(other -> reads.andNot(other.reads));
         boolean putDown = !member.reads.equals(reads);
-        boolean planned = settled && !joins && member.strategy == question.strategy;
-        member.strategy = question.strategy;
+        boolean planned = settled && !joins && member.strategy == request.strategy;
+        member.strategy = request.strategy;
         member.reads = reads;
         if (!planned) {
             plan();
         } else if (putDown) {
             updateAll();
         } else {
-            update(question.member, member, taken());
+            update(request.member, member, taken());
         }
     }
 

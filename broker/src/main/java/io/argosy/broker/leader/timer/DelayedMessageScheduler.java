@@ -278,11 +278,8 @@ public final class DelayedMessageScheduler implements AutoCloseable {
 
     private void forget(List<DueTicket> over, long nowMillis) {
         if (!over.isEmpty()) {
-            propose(
-                    new ExpirePendingOutcomes(
-                            nowMillis, over.stream().map(DueTicket::ticket).toList()),
-                    List.copyOf(over),
-                    0);
+            List<Long> tickets = over.stream().map(DueTicket::ticket).toList();
+            propose(new ExpirePendingOutcomes(nowMillis, tickets), List.copyOf(over), 0);
         }
     }
 

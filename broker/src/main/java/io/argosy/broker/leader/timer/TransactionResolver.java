@@ -4,7 +4,7 @@ import io.argosy.broker.api.RecallHandle;
 import io.argosy.broker.api.Transactions.TicketRange;
 import io.argosy.broker.leader.core.CommandProposer;
 import io.argosy.broker.state.command.Command;
-import io.argosy.broker.state.command.EnqueueCondition;
+import io.argosy.broker.state.command.EnqueueCondition.Commit;
 import io.argosy.broker.state.command.EnqueuePendingCompact;
 import io.argosy.broker.state.pending.PendingEnqueueBatcher;
 import io.argosy.broker.state.pending.PendingMessage;
@@ -129,8 +129,7 @@ public final class TransactionResolver {
         Runnable singly = () -> {
             for (int i = 0; i < run.count(); i++) {
                 int number = i;
-                RecallHandle id = new RecallHandle(
-                        ofGroup, run.topicId(), new EnqueueCondition.Commit(), run.firstTicket() + i, "");
+                RecallHandle id = new RecallHandle(ofGroup, run.topicId(), new Commit(), run.firstTicket() + i, "");
                 end(id, run.commit(), ended -> answer.accept(ended, number));
             }
         };

@@ -1,5 +1,9 @@
 package io.argosy.broker.leader.upgrade;
 
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
+import static java.nio.file.StandardOpenOption.WRITE;
+
 import io.argosy.broker.state.feature.Feature;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -59,11 +63,7 @@ public final class FeatureLevelHold {
             Files.deleteIfExists(file);
         } else {
             Path written = file.resolveSibling(FILE + ".tmp");
-            try (FileChannel channel = FileChannel.open(
-                    written,
-                    StandardOpenOption.CREATE,
-                    StandardOpenOption.TRUNCATE_EXISTING,
-                    StandardOpenOption.WRITE)) {
+            try (FileChannel channel = FileChannel.open(written, CREATE, TRUNCATE_EXISTING, WRITE)) {
                 ByteBuffer text = StandardCharsets.US_ASCII.encode(newLevel + "\n");
                 while (text.hasRemaining()) {
                     channel.write(text);

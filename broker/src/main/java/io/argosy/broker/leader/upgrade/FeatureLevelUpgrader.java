@@ -1,5 +1,7 @@
 package io.argosy.broker.leader.upgrade;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.argosy.broker.leader.core.CommandProposer;
 import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.feature.Feature;
@@ -52,7 +54,7 @@ public final class FeatureLevelUpgrader {
     private static final Logger log = LoggerFactory.getLogger(FeatureLevelUpgrader.class);
 
     private final RaftNode raft;
-    private final CommandProposer proposals;
+    private final CommandProposer proposer;
     private final FeatureLevel level;
     private final FeatureLevelHold hold;
     private final BooleanSupplier inUse;
@@ -134,14 +136,14 @@ public final class FeatureLevelUpgrader {
      */
     public FeatureLevelUpgrader(
             RaftNode raft,
-            CommandProposer proposals,
+            CommandProposer proposer,
             FeatureLevel level,
             FeatureLevelHold hold,
             BooleanSupplier inUse,
             InstantSource clock,
             LongSupplier nanoClock) {
         this.raft = raft;
-        this.proposals = proposals;
+        this.proposer = proposer;
         this.level = level;
         this.hold = hold;
         this.inUse = inUse;
@@ -232,9 +234,7 @@ public final class FeatureLevelUpgrader {
         for (RaftMember member : members.membership().members()) {
             answers.put(
                     member.id(),
-                    member.id().equals(status.self())
-                            ? CompletableFuture.completedFuture(hold.level())
-                            : ask.apply(member.id()));
+                    member.id().equals(status.self()) ? completedFuture(hold.level()) : ask.apply(member.id()));
         }
         return new PollRound(status.lastIndex(), now, answers);
     }
@@ -272,7 +272,7 @@ public final class FeatureLevelUpgrader {
             proposed = 0; // Retry at the next check.
             return;
         }
-        proposals.propose(new RaiseFeatureLevel(clock.millis(), next), outcome -> {
+        proposer.propose(new RaiseFeatureLevel(clock.millis(), next), outcome -> {
             proposed = 0;
             if (outcome.isDone()) {
                 log.info("feature level raised; older versions can no longer open this data level={}", next);

@@ -33,44 +33,32 @@ record EntryMessageExtractor(TopicCatalog topics) {
      * Passes the entry's matching messages to {@code found}, in order. It does not check whether they were actually
      * enqueued.
      */
-    void find(LogEntry entry, SearchMatcher wanted, Consumer<MessageOccurrence> found) {
+    void find(LogEntry entry, SearchMatcher matcher, Consumer<MessageOccurrence> found) {
         if (entry.type() != EntryType.COMMAND) {
             return;
         }
         ByteBuffer payload = entry.payload();
         switch (Command.kindOf(payload)) {
             case PUBLISH ->
-                single(entry, PublishBatch.of(payload), Optional.empty(), none -> Optional.empty(), wanted, found);
+                single(entry, PublishBatch.of(payload), Optional.empty(), none -> Optional.empty(), matcher, found);
             case PUBLISH_COMPACT ->
-                compact(entry, CompactBatch.of(payload), 0, Optional::empty, none -> Optional.empty(), wanted, found);
+                compact(entry, CompactBatch.of(payload), 0, Optional::empty, none -> Optional.empty(), matcher, found);
             case PUBLISH_MULTI -> {
                 int firstOrdinal = 0;
                 for (CompactBatch batch : PublishMultiQueue.decode(payload).batches()) {
-                    compact(entry, batch, firstOrdinal, Optional::empty, none -> Optional.empty(), wanted, found);
+                    compact(entry, batch, firstOrdinal, Optional::empty, none -> Optional.empty(), matcher, found);
                     firstOrdinal += batch.count();
                 }
             }
             case HOLD_COMPACT -> {
                 StorePendingCompact hold = StorePendingCompact.decode(payload);
-                compact(
-                        entry,
-                        hold.batch(),
-                        0,
-                        Optional::empty,
-                        ordinal -> Optional.of(hold.until(ordinal)),
-                        wanted,
-                        found);
+                IntFunction<Optional<EnqueueCondition>> until = ordinal -> Optional.of(hold.until(ordinal));
+                compact(entry, hold.batch(), 0, Optional::empty, until, matcher, found);
             }
             case RELEASE_COMPACT -> {
                 EnqueuePendingCompact release = EnqueuePendingCompact.decode(payload);
-                compact(
-                        entry,
-                        release.batch(),
-                        0,
-                        () -> Optional.of(release.cause()),
-                        none -> Optional.empty(),
-                        wanted,
-                        found);
+                Supplier<Optional<ConditionalEnqueue.Cause>> cause = () -> Optional.of(release.cause());
+                compact(entry, release.batch(), 0, cause, none -> Optional.empty(), matcher, found);
             }
             case HOLD -> {
                 StorePending hold = StorePending.decode(payload);
@@ -79,18 +67,13 @@ record EntryMessageExtractor(TopicCatalog topics) {
                         hold.messages(),
                         Optional.empty(),
                         ordinal -> Optional.of(hold.conditions().get(ordinal)),
-                        wanted,
+                        matcher,
                         found);
             }
             case RELEASE -> {
                 ConditionalEnqueue release = ConditionalEnqueue.decode(payload);
-                single(
-                        entry,
-                        release.messages(),
-                        Optional.of(release.cause()),
-                        none -> Optional.empty(),
-                        wanted,
-                        found);
+                Optional<ConditionalEnqueue.Cause> cause = Optional.of(release.cause());
+                single(entry, release.messages(), cause, none -> Optional.empty(), matcher, found);
             }
             default -> {
                 // Other commands contain no messages.
@@ -103,7 +86,7 @@ record EntryMessageExtractor(TopicCatalog topics) {
             PublishBatch batch,
             Optional<ConditionalEnqueue.Cause> cause,
             IntFunction<Optional<EnqueueCondition>> until,
-            SearchMatcher wanted,
+            SearchMatcher matcher,
             Consumer<MessageOccurrence> found) {
         List<ConditionalEnqueue.QueueTarget> places = cause.filter(ConditionalEnqueue.AtomicSend.class::isInstance)
                 .map(together -> ((ConditionalEnqueue.AtomicSend) together).targets())
@@ -112,10 +95,10 @@ record EntryMessageExtractor(TopicCatalog topics) {
         ByteBuffer bytes = batch.encode();
         int position = batch.messagesPosition();
         int ordinal = 0;
-        for (ConditionalEnqueue.QueueTarget place : places) {
-            for (int left = place.count(); left > 0; left--) {
+        for (ConditionalEnqueue.QueueTarget target : places) {
+            for (int left = target.count(); left > 0; left--) {
                 int length = batch.messageLength(ordinal);
-                if (wanted.matches(bytes, position, length, place.topicId())) {
+                if (matcher.matches(bytes, position, length, target.topicId())) {
                     ByteBuffer own = ByteBuffer.allocate(length)
                             .put(bytes.slice(position, length))
                             .flip();
@@ -124,8 +107,8 @@ record EntryMessageExtractor(TopicCatalog topics) {
                             entry.term(),
                             ordinal,
                             batch.timestampMillis(),
-                            place.topicId(),
-                            place.queueId(),
+                            target.topicId(),
+                            target.queueId(),
                             until.apply(ordinal),
                             cause,
                             own));
@@ -147,10 +130,10 @@ record EntryMessageExtractor(TopicCatalog topics) {
             int firstOrdinal,
             Supplier<Optional<ConditionalEnqueue.Cause>> cause,
             IntFunction<Optional<EnqueueCondition>> until,
-            SearchMatcher wanted,
+            SearchMatcher matcher,
             Consumer<MessageOccurrence> found) {
         List<Integer> ordinals = new ArrayList<>();
-        wanted.findIn(batch, ordinals::add);
+        matcher.findIn(batch, ordinals::add);
         if (ordinals.isEmpty()) {
             return;
         }

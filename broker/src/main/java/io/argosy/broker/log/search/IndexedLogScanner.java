@@ -1,6 +1,7 @@
 package io.argosy.broker.log.search;
 
 import io.argosy.broker.log.MessageLog;
+import io.argosy.broker.log.search.SearchIndexFiles.FilterData;
 import io.argosy.raft.LogEntry;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -66,8 +67,7 @@ final class IndexedLogScanner {
      *
      * @return the index at which to resume if the budget ran out; empty if the scan finished or the visitor stopped it
      */
-    Optional<Long> entries(
-            long from, long to, Predicate<SearchIndexFiles.FilterData> sieve, Predicate<LogEntry> visitor) {
+    Optional<Long> entries(long from, long to, Predicate<FilterData> sieve, Predicate<LogEntry> visitor) {
         long at = from;
         while (at <= to) {
             ScanRange span = after(at, to);
@@ -90,24 +90,24 @@ final class IndexedLogScanner {
      */
     Optional<SearchPosition> messages(
             EntryMessageExtractor messages,
-            SearchMatcher wanted,
+            SearchMatcher matcher,
             SearchPosition from,
             SearchPosition to,
             Predicate<MessageOccurrence> visitor) {
         return from.compareTo(to) <= 0
-                ? upwards(messages, wanted, from, to, visitor)
-                : downwards(messages, wanted, from, to, visitor);
+                ? upwards(messages, matcher, from, to, visitor)
+                : downwards(messages, matcher, from, to, visitor);
     }
 
     private Optional<SearchPosition> upwards(
             EntryMessageExtractor messages,
-            SearchMatcher wanted,
+            SearchMatcher matcher,
             SearchPosition from,
             SearchPosition to,
             Predicate<MessageOccurrence> visitor) {
         boolean[] enough = {false};
-        return entries(from.logIndex(), to.logIndex(), wanted::mayBeIn, entry -> {
-                    messages.find(entry, wanted, each -> {
+        return entries(from.logIndex(), to.logIndex(), matcher::mayBeIn, entry -> {
+                    messages.find(entry, matcher, each -> {
                         if (!enough[0]
                                 && each.position().compareTo(from) > 0
                                 && each.position().compareTo(to) < 0) {
@@ -121,7 +121,7 @@ final class IndexedLogScanner {
 
     private Optional<SearchPosition> downwards(
             EntryMessageExtractor messages,
-            SearchMatcher wanted,
+            SearchMatcher matcher,
             SearchPosition from,
             SearchPosition to,
             Predicate<MessageOccurrence> visitor) {
@@ -129,9 +129,9 @@ final class IndexedLogScanner {
         while (at >= to.logIndex()) {
             ScanRange span = before(at, to.logIndex());
             SearchPosition below = from;
-            boolean more = mayHave(span, wanted::mayBeIn);
+            boolean more = mayHave(span, matcher::mayBeIn);
             while (more) {
-                NewestMatches newest = newest(messages, wanted, span, to, below);
+                NewestMatches newest = newest(messages, matcher, span, to, below);
                 while (!newest.held.isEmpty()) {
                     MessageOccurrence next = newest.held.removeLast();
                     below = next.position();
@@ -171,13 +171,13 @@ final class IndexedLogScanner {
 
     private NewestMatches newest(
             EntryMessageExtractor messages,
-            SearchMatcher wanted,
+            SearchMatcher matcher,
             ScanRange span,
             SearchPosition after,
             SearchPosition below) {
         NewestMatches newest = new NewestMatches();
         visit(span, Math.min(span.to, below.logIndex()), entry -> {
-            messages.find(entry, wanted, each -> {
+            messages.find(entry, matcher, each -> {
                 if (each.position().compareTo(after) > 0 && each.position().compareTo(below) < 0) {
                     newest.add(each);
                 }
@@ -216,7 +216,7 @@ final class IndexedLogScanner {
                 part == null ? begin : Math.max(begin, part.getValue().to() + 1), at, Optional.empty());
     }
 
-    private boolean mayHave(ScanRange span, Predicate<SearchIndexFiles.FilterData> sieve) {
+    private boolean mayHave(ScanRange span, Predicate<FilterData> sieve) {
         return span.part.flatMap(index.files()::data).map(sieve::test).orElse(true);
     }
 }

@@ -158,27 +158,27 @@ final class MessageEventCollector {
 
     // Pass 1: the entries that contain the message.
 
-    private boolean onOccurrence(MessageOccurrence appearance) {
+    private boolean onOccurrence(MessageOccurrence occurrence) {
         boolean repeated = !events.isEmpty()
-                && appearance
+                && occurrence
                         .cause()
                         .filter(ConditionalEnqueue.AtomicSend.class::isInstance)
                         .isPresent();
-        if (appearance.cause().isPresent()
+        if (occurrence.cause().isPresent()
                 && !repeated
                 && wasRejected(
-                        appearance.topicId(), appearance.queueId(), appearance.logIndex(), appearance.ordinal())) {
+                        occurrence.topicId(), occurrence.queueId(), occurrence.logIndex(), occurrence.ordinal())) {
             return true;
         }
         if (message.isEmpty()) {
-            message = Optional.of(appearance.bytes());
+            message = Optional.of(occurrence.bytes());
         }
-        first = Math.min(first, appearance.logIndex());
-        if (appearance.until().isPresent()) {
-            waiting.put(appearance.ticket(), appearance.withoutBytes());
-            EnqueueCondition until = appearance.until().get();
+        first = Math.min(first, occurrence.logIndex());
+        if (occurrence.until().isPresent()) {
+            waiting.put(occurrence.ticket(), occurrence.withoutBytes());
+            EnqueueCondition until = occurrence.until().get();
             add(
-                    appearance,
+                    occurrence,
                     until instanceof EnqueueCondition.Time ? EventType.WAITS_FOR_TIME : EventType.WAITS_FOR_COMMIT,
                     QueuePosition.NONE,
                     until instanceof EnqueueCondition.Time time ? time.millis() : 0);
@@ -186,15 +186,15 @@ final class MessageEventCollector {
         }
         OptionalLong offset = messages.stored()
                 .queues()
-                .offsetOf(appearance.topicId(), appearance.queueId(), appearance.logIndex(), appearance.ordinal());
+                .offsetOf(occurrence.topicId(), occurrence.queueId(), occurrence.logIndex(), occurrence.ordinal());
         if (offset.isPresent()) {
-            QueuePosition place = new QueuePosition(appearance.topicId(), appearance.queueId(), offset.getAsLong());
+            QueuePosition place = new QueuePosition(occurrence.topicId(), occurrence.queueId(), offset.getAsLong());
             places.add(place);
-            if (appearance.cause().orElse(null) instanceof ConditionalEnqueue.RedriveToGroup redrive) {
+            if (occurrence.cause().orElse(null) instanceof ConditionalEnqueue.RedriveToGroup redrive) {
                 targetGroups.put(place, redrive.targetGroup());
             }
         }
-        addEnqueued(appearance, offset.orElse(QueuePosition.NONE));
+        addEnqueued(occurrence, offset.orElse(QueuePosition.NONE));
         return events.size() < EVENTS_MAX;
     }
 
@@ -214,51 +214,51 @@ final class MessageEventCollector {
                         .isPresent();
     }
 
-    private boolean wasRejected(LogEntry entry, ConditionalEnqueue.AtomicSend together) {
-        return together.targets().stream()
+    private boolean wasRejected(LogEntry entry, ConditionalEnqueue.AtomicSend atomic) {
+        return atomic.targets().stream()
                 .filter(place -> place.count() > 0)
                 .findFirst()
                 .filter(place -> wasRejected(place.topicId(), place.queueId(), entry.index(), 0))
                 .isPresent();
     }
 
-    private void addEnqueued(MessageOccurrence appearance, long offset) {
-        ConditionalEnqueue.Cause cause = appearance.cause().orElse(null);
+    private void addEnqueued(MessageOccurrence occurrence, long offset) {
+        ConditionalEnqueue.Cause cause = occurrence.cause().orElse(null);
         if (cause instanceof ConditionalEnqueue.PendingDue) {
-            boolean timed = scan.scan(appearance.bytes()) && scan.hasDeliveryTimestamp();
-            add(appearance, timed ? EventType.CAME_DUE : EventType.COMMITTED, offset, 0);
+            boolean timed = scan.scan(occurrence.bytes()) && scan.hasDeliveryTimestamp();
+            add(occurrence, timed ? EventType.CAME_DUE : EventType.COMMITTED, offset, 0);
         } else if (cause != null && cause.movedMessage().isPresent()) {
             ConditionalEnqueue.LeasedMessage settled = cause.movedMessage().get();
             String group = settled.group();
             boolean letter = !group.startsWith(ResourceNames.REDRIVE_PREFIX);
             events.add(new Event(
                     letter ? EventType.DEAD_LETTER : EventType.SENT_BACK,
-                    appearance.timestampMillis(),
-                    appearance.logIndex(),
-                    appearance.term(),
+                    occurrence.timestampMillis(),
+                    occurrence.logIndex(),
+                    occurrence.term(),
                     new QueuePosition(settled.topicId(), settled.queueId(), settled.offset()),
-                    Optional.of(new QueuePosition(appearance.topicId(), appearance.queueId(), offset)),
+                    Optional.of(new QueuePosition(occurrence.topicId(), occurrence.queueId(), offset)),
                     letter ? group : group.substring(ResourceNames.REDRIVE_PREFIX.length()),
                     "",
                     0,
                     0,
-                    letter ? property(appearance.bytes(), DeadLetterProperties.REASON) : "",
-                    letter ? property(appearance.bytes(), DeadLetterProperties.FAILURE) : "",
+                    letter ? property(occurrence.bytes(), DeadLetterProperties.REASON) : "",
+                    letter ? property(occurrence.bytes(), DeadLetterProperties.FAILURE) : "",
                     false,
                     OptionalLong.empty()));
         } else {
             boolean again = offset == QueuePosition.NONE && !events.isEmpty();
-            add(appearance, again ? EventType.SENT_AGAIN : EventType.STORED, offset, 0);
+            add(occurrence, again ? EventType.SENT_AGAIN : EventType.STORED, offset, 0);
         }
     }
 
-    private void add(MessageOccurrence appearance, EventType what, long offset, long untilMillis) {
+    private void add(MessageOccurrence occurrence, EventType type, long offset, long untilMillis) {
         events.add(new Event(
-                what,
-                appearance.timestampMillis(),
-                appearance.logIndex(),
-                appearance.term(),
-                new QueuePosition(appearance.topicId(), appearance.queueId(), offset),
+                type,
+                occurrence.timestampMillis(),
+                occurrence.logIndex(),
+                occurrence.term(),
+                new QueuePosition(occurrence.topicId(), occurrence.queueId(), offset),
                 Optional.empty(),
                 "",
                 "",
@@ -267,7 +267,7 @@ final class MessageEventCollector {
                 "",
                 "",
                 false,
-                messages.index().committedBy(appearance.logIndex())));
+                messages.index().committedBy(occurrence.logIndex())));
     }
 
     private String property(ByteBuffer bytes, String name) {
@@ -307,18 +307,15 @@ final class MessageEventCollector {
                 MessageOccurrence held =
                         waiting.get(CancelPendingMessage.decode(payload).ticket());
                 if (held != null) {
-                    add(
-                            entry,
-                            EventType.WITHDRAWN,
-                            new QueuePosition(held.topicId(), held.queueId(), QueuePosition.NONE),
-                            "");
+                    var position = new QueuePosition(held.topicId(), held.queueId(), QueuePosition.NONE);
+                    add(entry, EventType.WITHDRAWN, position, "");
                 }
             }
             case RELEASE -> {
-                if (ConditionalEnqueue.decode(payload).cause() instanceof ConditionalEnqueue.AtomicSend together
-                        && together.settled().stream().anyMatch(done -> places.contains(placeOf(done)))
-                        && !wasRejected(entry, together)) {
-                    together.settled().forEach(done -> {
+                if (ConditionalEnqueue.decode(payload).cause() instanceof ConditionalEnqueue.AtomicSend atomic
+                        && atomic.settled().stream().anyMatch(done -> places.contains(placeOf(done)))
+                        && !wasRejected(entry, atomic)) {
+                    atomic.settled().forEach(done -> {
                         QueuePosition place = placeOf(done);
                         if (places.contains(place)) {
                             add(entry, EventType.ACKNOWLEDGED, place, done.group());
@@ -355,10 +352,10 @@ final class MessageEventCollector {
                     add(entry, EventType.ACKNOWLEDGED, place, reader.group);
                 }
             }
-        } else if (change instanceof ProgressChange.OffsetReset sought) {
+        } else if (change instanceof ProgressChange.OffsetReset reset) {
             moves.put(reader, entry.index());
             leases.remove(reader);
-            if (sought.base() > offset) {
+            if (reset.base() > offset) {
                 passedOver(entry, reader);
             } else if (lastStep(entry, reader)
                     .filter(step -> step != EventType.WENT_BACK)
@@ -416,20 +413,20 @@ final class MessageEventCollector {
                         || lease.clientId().isEmpty())) {
             return; // The entry only confirms a delivery, or hides the message from consumers while it is moved.
         }
-        EventType what =
+        EventType type =
                 lease.clientId().isEmpty() || lease.visibleAtMillis() <= Command.timestampMillisOf(entry.payload())
                         ? EventType.RETURNED
                         : same ? EventType.EXTENDED : EventType.TAKEN;
-        add(entry, what, reader.place, reader.group, lease);
+        add(entry, type, reader.place, reader.group, lease);
     }
 
-    private void add(LogEntry entry, EventType what, QueuePosition place, String group) {
-        add(entry, what, place, group, NO_LEASE);
+    private void add(LogEntry entry, EventType type, QueuePosition place, String group) {
+        add(entry, type, place, group, NO_LEASE);
     }
 
-    private void add(LogEntry entry, EventType what, QueuePosition place, String group, Lease lease) {
+    private void add(LogEntry entry, EventType type, QueuePosition place, String group, Lease lease) {
         events.add(new Event(
-                what,
+                type,
                 Command.timestampMillisOf(entry.payload()),
                 entry.index(),
                 entry.term(),

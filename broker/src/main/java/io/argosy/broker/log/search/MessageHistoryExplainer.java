@@ -51,16 +51,16 @@ public record MessageHistoryExplainer(
                 .filter(event -> event.group().isEmpty() || story.isFor(event.group(), event.place()))
                 .toList();
         List<GroupStatus> fates = new ArrayList<>();
-        for (QueuePosition place : story.places()) {
+        for (QueuePosition position : story.places()) {
             Set<String> groups = new HashSet<>();
-            progress.unread(place.topicId()).stream()
+            progress.unread(position.topicId()).stream()
                     .map(FirstUnreadOffset::group)
                     .filter(name ->
                             !name.startsWith(ResourceNames.REDRIVE_PREFIX) && (group.isEmpty() || name.equals(group)))
-                    .filter(name -> story.isFor(name, place))
+                    .filter(name -> story.isFor(name, position))
                     .forEach(groups::add);
-            groups.forEach(
-                    name -> fates.add(fate(name, place, events, story.message().orElseThrow())));
+            groups.forEach(name ->
+                    fates.add(fate(name, position, events, story.message().orElseThrow())));
         }
         fates.sort(Comparator.comparing(GroupStatus::group)
                 .thenComparing(fate -> fate.place().topicId())
@@ -91,12 +91,13 @@ public record MessageHistoryExplainer(
         return told;
     }
 
-    private GroupStatus fate(String group, QueuePosition place, List<Event> events, ByteBuffer message) {
-        Optional<QueueProgress> known = progress.copyOf(new GroupQueueKey(group, place.topicId(), place.queueId()));
+    private GroupStatus fate(String group, QueuePosition position, List<Event> events, ByteBuffer message) {
+        Optional<QueueProgress> known =
+                progress.copyOf(new GroupQueueKey(group, position.topicId(), position.queueId()));
         // Ignore a lease whose delivery never reached a consumer.
         Optional<Lease> lease =
-                known.flatMap(queue -> queue.lease(place.offset())).filter(Lease::wasDelivered);
-        List<String> unwanted = unwantedBy(group, place, message);
+                known.flatMap(queue -> queue.lease(position.offset())).filter(Lease::wasDelivered);
+        List<String> unwanted = unwantedBy(group, position, message);
         if (lease.isPresent() && !lease.get().isSkipped()) {
             Lease last = lease.get();
             boolean works = last.isInFlight(clock.millis());
@@ -104,10 +105,10 @@ public record MessageHistoryExplainer(
             boolean givenUp = !works
                     && !last.isStale()
                     && isLastAttempt.test(group, last.attempt())
-                    && !ResourceNames.isDlqTopic(messages.stored().topics().nameOf(place.topicId()));
+                    && !ResourceNames.isDlqTopic(messages.stored().topics().nameOf(position.topicId()));
             return new GroupStatus(
                     group,
-                    place,
+                    position,
                     works ? DeliveryState.IN_WORK : DeliveryState.COMES_AGAIN,
                     last.attempt(),
                     ClientKey.clientId(last.clientId()),
@@ -115,11 +116,11 @@ public record MessageHistoryExplainer(
                     List.of(),
                     givenUp);
         }
-        if (known.filter(queue -> isOver(queue, place.offset())).isEmpty()) {
-            return plain(group, place, unwanted.isEmpty() ? DeliveryState.UNREAD : DeliveryState.UNWANTED, unwanted);
+        if (known.filter(queue -> isOver(queue, position.offset())).isEmpty()) {
+            return plain(group, position, unwanted.isEmpty() ? DeliveryState.UNREAD : DeliveryState.UNWANTED, unwanted);
         }
         List<EventType> steps = events.stream()
-                .filter(event -> event.group().equals(group) && event.place().equals(place))
+                .filter(event -> event.group().equals(group) && event.place().equals(position))
                 .map(Event::what)
                 .toList();
         // An offset reset invalidates everything that the group did with the message before.
@@ -132,11 +133,11 @@ public record MessageHistoryExplainer(
         } else if (steps.contains(EventType.PASSED_OVER) && !steps.contains(EventType.ACKNOWLEDGED)) {
             state = DeliveryState.PASSED_OVER;
         }
-        return plain(group, place, state, state == DeliveryState.UNWANTED ? unwanted : List.of());
+        return plain(group, position, state, state == DeliveryState.UNWANTED ? unwanted : List.of());
     }
 
-    private static GroupStatus plain(String group, QueuePosition place, DeliveryState state, List<String> filters) {
-        return new GroupStatus(group, place, state, 0, "", 0, filters, false);
+    private static GroupStatus plain(String group, QueuePosition position, DeliveryState state, List<String> filters) {
+        return new GroupStatus(group, position, state, 0, "", 0, filters, false);
     }
 
     /** Returns whether the offset was acknowledged, skipped or committed by a pull consumer. */
@@ -150,10 +151,11 @@ public record MessageHistoryExplainer(
      * Returns the group's filters if none of them matches the message. Returns an empty list if one matches or none is
      * known.
      */
-    private List<String> unwantedBy(String group, QueuePosition place, ByteBuffer message) {
+    private List<String> unwantedBy(String group, QueuePosition position, ByteBuffer message) {
         Set<MessageFilter> filters =
-                new HashSet<>(wanted.apply(group, messages.stored().topics().nameOf(place.topicId())));
-        progress.keptFilters(group, place.topicId()).forEach(kept -> parse(kept).ifPresent(filters::add));
+                new HashSet<>(wanted.apply(group, messages.stored().topics().nameOf(position.topicId())));
+        progress.keptFilters(group, position.topicId())
+                .forEach(kept -> parse(kept).ifPresent(filters::add));
         MessageScanner scan = new MessageScanner();
         if (!scan.scan(message) || filters.stream().anyMatch(filter -> filter.matches(scan))) {
             return List.of();

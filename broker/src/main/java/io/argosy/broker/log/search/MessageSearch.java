@@ -127,16 +127,16 @@ public final class MessageSearch {
         IndexedLogScanner search = search();
         SearchPageBuilder page = new SearchPageBuilder(query);
         long begin = earliestIndex(query.id());
-        SearchMatcher wanted = SearchMatcher.id(query.id());
+        SearchMatcher matcher = SearchMatcher.id(query.id());
         if (next.isEmpty() || next.get().logIndex() >= begin) {
             Optional<SearchPosition> rest =
-                    visit(search, wanted, next.orElse(SearchPosition.before(begin)), end, into(page));
+                    visit(search, matcher, next.orElse(SearchPosition.before(begin)), end, into(page));
             if (rest.isPresent() || !page.isEmpty()) {
                 return end(page, search, rest);
             }
         }
         SearchPosition from = next.filter(at -> at.logIndex() < begin).orElse(SearchPosition.before(begin));
-        return end(page, search, visit(search, wanted, from, ORIGIN, into(page)));
+        return end(page, search, visit(search, matcher, from, ORIGIN, into(page)));
     }
 
     /**
@@ -148,15 +148,15 @@ public final class MessageSearch {
      */
     Optional<SearchPosition> visit(
             IndexedLogScanner search,
-            SearchMatcher wanted,
+            SearchMatcher matcher,
             SearchPosition from,
             SearchPosition to,
             Predicate<MessageOccurrence> visitor) {
         long first = first();
         SearchPosition border = SearchPosition.before(first);
         boolean[] enough = {false};
-        Predicate<MessageOccurrence> noting = appearance -> {
-            enough[0] = !visitor.test(appearance);
+        Predicate<MessageOccurrence> noting = occurrence -> {
+            enough[0] = !visitor.test(occurrence);
             return !enough[0];
         };
         boolean upwards = from.compareTo(to) <= 0;
@@ -167,8 +167,8 @@ public final class MessageSearch {
                 continue; // If the log was never trimmed, no pending message is older than the log.
             }
             Optional<SearchPosition> rest = inLog
-                    ? search.messages(messages, wanted, begin, end, noting)
-                    : olderWaiting.messages(wanted, begin, end, search::isOver, noting);
+                    ? search.messages(messages, matcher, begin, end, noting)
+                    : olderWaiting.messages(matcher, begin, end, search::isOver, noting);
             if (rest.isPresent() || enough[0]) {
                 return rest;
             }
@@ -206,13 +206,13 @@ public final class MessageSearch {
         SearchPosition from = query.newestFirst() ? earlier(next.orElse(high), high) : later(next.orElse(low), low);
         SearchPosition to = query.newestFirst() ? low : high;
         boolean isOver = query.newestFirst() ? from.compareTo(to) <= 0 : from.compareTo(to) >= 0;
-        SearchMatcher wanted = SearchMatcher.key(query.topicIds(), query.key());
-        return end(page, search, isOver ? Optional.empty() : visit(search, wanted, from, to, into(page)));
+        SearchMatcher matcher = SearchMatcher.key(query.topicIds(), query.key());
+        return end(page, search, isOver ? Optional.empty() : visit(search, matcher, from, to, into(page)));
     }
 
     private Predicate<MessageOccurrence> into(SearchPageBuilder page) {
-        return appearance -> {
-            present(appearance).ifPresent(message -> page.add(message, appearance.position()));
+        return occurrence -> {
+            present(occurrence).ifPresent(message -> page.add(message, occurrence.position()));
             return !page.isFull();
         };
     }
@@ -225,29 +225,29 @@ public final class MessageSearch {
      * Returns the message's current state, or empty if this occurrence was a duplicate, is no longer pending, or was
      * deleted.
      */
-    private Optional<MessageSearchHit> present(MessageOccurrence appearance) {
-        if (appearance.until().isPresent()) {
+    private Optional<MessageSearchHit> present(MessageOccurrence occurrence) {
+        if (occurrence.until().isPresent()) {
             return stored.waiting
-                    .find(appearance.ticket())
+                    .find(occurrence.ticket())
                     .filter(PendingMessage::isPending)
                     .map(waits -> found(
-                            appearance,
+                            occurrence,
                             OptionalLong.empty(),
-                            appearance.until().get() instanceof EnqueueCondition.Time time
+                            occurrence.until().get() instanceof EnqueueCondition.Time time
                                     ? OptionalLong.of(time.millis())
                                     : OptionalLong.empty()));
         }
         OptionalLong offset = stored.queues.offsetOf(
-                appearance.topicId(), appearance.queueId(), appearance.logIndex(), appearance.ordinal());
-        return offset.isPresent() ? Optional.of(found(appearance, offset, OptionalLong.empty())) : Optional.empty();
+                occurrence.topicId(), occurrence.queueId(), occurrence.logIndex(), occurrence.ordinal());
+        return offset.isPresent() ? Optional.of(found(occurrence, offset, OptionalLong.empty())) : Optional.empty();
     }
 
-    private static MessageSearchHit found(MessageOccurrence appearance, OptionalLong offset, OptionalLong dueMillis) {
+    private static MessageSearchHit found(MessageOccurrence occurrence, OptionalLong offset, OptionalLong dueMillis) {
         return new MessageSearchHit(
-                appearance.bytes(),
-                appearance.topicId(),
-                appearance.queueId(),
-                appearance.timestampMillis(),
+                occurrence.bytes(),
+                occurrence.topicId(),
+                occurrence.queueId(),
+                occurrence.timestampMillis(),
                 offset,
                 dueMillis);
     }

@@ -107,8 +107,8 @@ final class SearchIndexFiles implements AutoCloseable {
         Optional<IndexedLogRange> part = head(file, number, at);
         while (part.isPresent()) {
             keep(file, part.get());
-            IndexedLogRange.FilterLocation place = part.get().place();
-            at = place.position() + place.filterBytes() + place.momentsBytes();
+            IndexedLogRange.FilterLocation location = part.get().place();
+            at = location.position() + location.filterBytes() + location.momentsBytes();
             part = head(file, number, at);
         }
     }
@@ -167,7 +167,7 @@ final class SearchIndexFiles implements AutoCloseable {
                 .put(moments.duplicate())
                 .flip();
         long at = file.channel.size();
-        IndexedLogRange.FilterLocation place = new IndexedLogRange.FilterLocation(
+        IndexedLogRange.FilterLocation location = new IndexedLogRange.FilterLocation(
                 newest, at + HEAD_BYTES, filter.remaining(), moments.remaining(), crc(data), false);
         ByteBuffer head = ByteBuffer.allocate(HEAD_BYTES)
                 .putInt(MAGIC)
@@ -176,38 +176,38 @@ final class SearchIndexFiles implements AutoCloseable {
                 .putLong(part.firstMillis())
                 .putLong(part.lastMillis())
                 .putLong(part.logBytes())
-                .putInt(place.filterBytes())
-                .putInt(place.momentsBytes())
-                .putInt(place.crc());
+                .putInt(location.filterBytes())
+                .putInt(location.momentsBytes())
+                .putInt(location.crc());
         head.putInt(crc(head.slice(0, HEAD_CRC_AT))).flip();
-        write(file.channel, data, place.position());
+        write(file.channel, data, location.position());
         // Write the header last, because it marks the data as present.
         write(file.channel, head, at);
         keep(
                 file,
                 new IndexedLogRange(
-                        part.from(), part.to(), part.firstMillis(), part.lastMillis(), part.logBytes(), place));
+                        part.from(), part.to(), part.firstMillis(), part.lastMillis(), part.logBytes(), location));
     }
 
     /** Reads a range's filter and commit times. If they are corrupt, removes the range and returns empty. */
     synchronized Optional<FilterData> data(IndexedLogRange part) {
-        IndexedLogRange.FilterLocation place = part.place();
-        ByteBuffer data = ByteBuffer.allocate(place.filterBytes() + place.momentsBytes());
-        if (!isWhole(place, data)) {
+        IndexedLogRange.FilterLocation location = part.place();
+        ByteBuffer data = ByteBuffer.allocate(location.filterBytes() + location.momentsBytes());
+        if (!isWhole(location, data)) {
             parts.remove(part.from(), part);
             removals++;
             return Optional.empty();
         }
         return Optional.of(new FilterData(
-                data.slice(0, place.filterBytes()),
-                data.slice(place.filterBytes(), place.momentsBytes()),
-                place.keysByTopic()));
+                data.slice(0, location.filterBytes()),
+                data.slice(location.filterBytes(), location.momentsBytes()),
+                location.keysByTopic()));
     }
 
-    private boolean isWhole(IndexedLogRange.FilterLocation place, ByteBuffer data) {
-        OpenFile file = files.get(place.file());
+    private boolean isWhole(IndexedLogRange.FilterLocation location, ByteBuffer data) {
+        OpenFile file = files.get(location.file());
         try {
-            return file != null && readFully(file.channel, data, place.position()) && crc(data) == place.crc();
+            return file != null && readFully(file.channel, data, location.position()) && crc(data) == location.crc();
         } catch (IOException e) {
             log.warn("{} cannot be read: rebuilding that part of the search index", file, e);
             fresh = true;

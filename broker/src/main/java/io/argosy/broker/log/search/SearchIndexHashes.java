@@ -154,8 +154,8 @@ final class SearchIndexHashes {
 
     private static void of(ConditionalEnqueue release, LongConsumer marks) {
         of(release.messages(), marks);
-        if (release.cause() instanceof ConditionalEnqueue.AtomicSend together) {
-            together.settled().forEach(settled -> of(settled, marks));
+        if (release.cause() instanceof ConditionalEnqueue.AtomicSend atomic) {
+            atomic.settled().forEach(settled -> of(settled, marks));
         } else {
             release.cause().movedMessage().ifPresent(settled -> of(settled, marks));
         }

@@ -85,13 +85,9 @@ record TopicMessagePager(QueueIndex queues, QueueReader reader) {
     }
 
     private static MessageSearchHit found(StoredMessage message, int topicId, int queueId) {
+        OptionalLong offset = OptionalLong.of(message.offset());
         return new MessageSearchHit(
-                message.bytes(),
-                topicId,
-                queueId,
-                message.timestampMillis(),
-                OptionalLong.of(message.offset()),
-                OptionalLong.empty());
+                message.bytes(), topicId, queueId, message.timestampMillis(), offset, OptionalLong.empty());
     }
 
     private static SearchPosition position(StoredMessage message) {

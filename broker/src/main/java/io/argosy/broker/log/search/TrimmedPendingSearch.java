@@ -27,7 +27,7 @@ record TrimmedPendingSearch(PendingMessageTable waiting) {
      * @return the position at which to resume if the budget ran out
      */
     Optional<SearchPosition> messages(
-            SearchMatcher wanted,
+            SearchMatcher matcher,
             SearchPosition from,
             SearchPosition to,
             BooleanSupplier over,
@@ -45,7 +45,7 @@ record TrimmedPendingSearch(PendingMessageTable waiting) {
             }
             last[0] = message.ticket();
             return !message.isPending()
-                    || !wanted.matches(message.bytes(), 0, message.bytes().remaining(), message.topicId())
+                    || !matcher.matches(message.bytes(), 0, message.bytes().remaining(), message.topicId())
                     || visitor.test(appearance(message));
         });
         return isLeft[0] ? Optional.of(position(last[0])) : Optional.empty();

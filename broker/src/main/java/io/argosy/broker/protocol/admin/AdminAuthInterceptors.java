@@ -103,13 +103,13 @@ final class AdminAuthInterceptors {
     /** Authenticates callers on the client port by their request signature, even if access control is disabled. */
     static final class UserAuthInterceptor implements ServerInterceptor {
         private final ClientAuthorizer rights;
-        private final AccessAuditor noticed;
+        private final AccessAuditor auditor;
         private final FailedLoginCounter wrong;
 
         UserAuthInterceptor(ClientAuthorizer rights) {
             this.rights = rights;
-            this.noticed = rights.missing().operators();
-            this.wrong = noticed.wrongSecrets();
+            this.auditor = rights.missing().operators();
+            this.wrong = auditor.wrongSecrets();
         }
 
         @Override
@@ -126,11 +126,11 @@ final class AdminAuthInterceptors {
                             Status.UNAUTHENTICATED,
                             "administrative commands on this port require a user and its secret");
                 }
-                noticed.failedLogin(address, AccessTable.accessKey(told.authorization()), identity.problem());
+                auditor.failedLogin(address, AccessTable.accessKey(told.authorization()), identity.problem());
                 return refuse(call, Status.UNAUTHENTICATED, identity.problem());
             }
             AdminCaller operator = new AdminCaller(identity.user(), "", address, isPrivate(call), false, table);
-            ServerCall<Q, A> watched = new DenialAuditingCall<>(call, operator, noticed);
+            ServerCall<Q, A> watched = new DenialAuditingCall<>(call, operator, auditor);
             if (!operator.isPrivate() && table.signaturesExpire()) {
                 return refuse(
                         watched,
@@ -159,19 +159,19 @@ final class AdminAuthInterceptors {
     /** Records an audit event if the call ends with a permission-denied error. */
     private static final class DenialAuditingCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
         private final AdminCaller operator;
-        private final AccessAuditor noticed;
+        private final AccessAuditor auditor;
 
-        DenialAuditingCall(ServerCall<Q, A> call, AdminCaller operator, AccessAuditor noticed) {
+        DenialAuditingCall(ServerCall<Q, A> call, AdminCaller operator, AccessAuditor auditor) {
             super(call);
             this.operator = operator;
-            this.noticed = noticed;
+            this.auditor = auditor;
         }
 
         @Override
         public void close(Status end, Metadata trailers) {
             @Nullable Iterable<byte[]> resources = trailers.removeAll(REFUSED_AT);
             if (end.getCode() == Status.Code.PERMISSION_DENIED) {
-                noticed.denied(
+                auditor.denied(
                         operator.toProto(),
                         String.valueOf(getMethodDescriptor().getBareMethodName()),
                         resources == null ? "" : new String(resources.iterator().next(), StandardCharsets.UTF_8),

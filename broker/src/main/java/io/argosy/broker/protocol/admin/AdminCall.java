@@ -1,11 +1,13 @@
 package io.argosy.broker.protocol.admin;
 
+import static io.argosy.proto.v1.AdminCode.ADMIN_CODE_NO_LEADER;
+import static io.argosy.proto.v1.AdminCode.ADMIN_CODE_UNKNOWN_OUTCOME;
+
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.leader.core.CommandProposer;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.UndoWindow;
 import io.argosy.broker.state.feature.Feature;
-import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminStatus;
 import io.argosy.raft.RaftStatus;
 import io.argosy.raft.ReplicaId;
@@ -29,19 +31,19 @@ final class AdminCall<A> {
 
     private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(2);
 
-    private final AdminDependencies parts;
+    private final AdminDependencies dependencies;
     private final MethodDescriptor<?, A> method;
     private final StreamObserver<A> answers;
     private final BiFunction<ReplicaId, Duration, CompletableFuture<A>> atLeader;
     private final AdminCaller operator = AdminCaller.current();
 
     <Q> AdminCall(
-            AdminDependencies parts,
+            AdminDependencies dependencies,
             PeerAdminClient others,
             MethodDescriptor<Q, A> method,
             Q request,
             StreamObserver<A> answers) {
-        this.parts = parts;
+        this.dependencies = dependencies;
         this.method = method;
         this.answers = answers;
         this.atLeader = (leader, timeout) -> others.forward(leader, operator, method, request, timeout);
@@ -61,7 +63,7 @@ final class AdminCall<A> {
     }
 
     void rejectNoLeader() {
-        end(AdminResponses.noLeader(parts.groupName()));
+        end(AdminResponses.noLeader(dependencies.groupName()));
     }
 
     /** Rejects the request as an invalid argument if there is a problem, and returns whether it did. */
@@ -78,12 +80,13 @@ final class AdminCall<A> {
 
     /** Rejects the request and returns true if the broker group's feature level does not include the feature. */
     boolean lacks(Feature feature) {
-        return failsPrecondition(parts.state().features().whyDisabled(feature));
+        return failsPrecondition(dependencies.state().features().whyDisabled(feature));
     }
 
     /** Rejects the request and returns true if creating the topic or consumer group would exceed the user's quota. */
     boolean exceedsQuota(Resource resource, String name) {
-        return failsPrecondition(parts.leading()
+        return failsPrecondition(dependencies
+                .leading()
                 .uses()
                 .reserve(() -> new AuthenticationResult(operator.user(), ""), resource, name)
                 .map(BrokerError::text));
@@ -96,7 +99,7 @@ final class AdminCall<A> {
      *     instead, because the newest timestamp wins and later changes would be lost
      */
     long changeTime(long said, long nowMillis) {
-        if (!parts.state().features().isOn(Feature.SPREAD)) {
+        if (!dependencies.state().features().isOn(Feature.SPREAD)) {
             return 0;
         }
         return said <= 0 || said > nowMillis + Duration.ofDays(1).toMillis() ? nowMillis : said;
@@ -104,7 +107,7 @@ final class AdminCall<A> {
 
     /** Returns whether destructive changes can be undone, which requires support by all replicas. */
     boolean canBeUndone() {
-        return parts.state().features().isOn(Feature.UNDO);
+        return dependencies.state().features().isOn(Feature.UNDO);
     }
 
     /** Returns the time until which a resource that is deleted now can be restored, or 0 for a permanent deletion. */
@@ -114,7 +117,7 @@ final class AdminCall<A> {
 
     /** Runs the action if this replica is the leader, and otherwise forwards the request to the leader. */
     void onLeader(Runnable action) {
-        RaftStatus status = parts.node().status();
+        RaftStatus status = dependencies.node().status();
         if (status.leading()) {
             action.run();
         } else {
@@ -127,7 +130,7 @@ final class AdminCall<A> {
      * {@code other} as a fallback response.
      */
     void onLeaderOr(A other, Runnable action) {
-        RaftStatus status = parts.node().status();
+        RaftStatus status = dependencies.node().status();
         if (status.leading()) {
             action.run();
         } else {
@@ -145,7 +148,7 @@ final class AdminCall<A> {
 
     private void forward(Optional<ReplicaId> leader, Duration timeout, Consumer<AdminStatus> otherwise) {
         if (operator.isForwarded() || leader.isEmpty()) {
-            otherwise.accept(AdminResponses.noLeader(parts.groupName()));
+            otherwise.accept(AdminResponses.noLeader(dependencies.groupName()));
             return;
         }
         var unused = atLeader.apply(leader.get(), timeout).whenComplete((answer, failure) -> {
@@ -168,9 +171,7 @@ final class AdminCall<A> {
                         "the leader, replica " + leader + ", is busy with other commands: " + status.getDescription());
             default ->
                 AdminResponses.status(
-                        status.getCode() == Status.Code.UNAVAILABLE
-                                ? AdminCode.ADMIN_CODE_NO_LEADER
-                                : AdminCode.ADMIN_CODE_UNKNOWN_OUTCOME,
+                        status.getCode() == Status.Code.UNAVAILABLE ? ADMIN_CODE_NO_LEADER : ADMIN_CODE_UNKNOWN_OUTCOME,
                         "the leader, replica " + leader + ", did not respond: " + status);
         };
     }
@@ -182,7 +183,7 @@ final class AdminCall<A> {
      * @param applied converts the result to the response; runs on the applier thread
      */
     <R> void change(Command command, Class<R> type, Function<R, A> applied) {
-        parts.leading().proposals().propose(command, type, outcome -> {
+        dependencies.leading().proposals().propose(command, type, outcome -> {
             if (outcome instanceof CommandProposer.Outcome.Done<R> done) {
                 respond(applied.apply(done.result()));
             } else if (outcome instanceof CommandProposer.Outcome.NotLeader<R> notLeader) {
@@ -191,7 +192,7 @@ final class AdminCall<A> {
                 end(AdminResponses.failedPrecondition(busy.reason() + "; try again in a moment"));
             } else {
                 end(AdminResponses.status(
-                        AdminCode.ADMIN_CODE_UNKNOWN_OUTCOME,
+                        ADMIN_CODE_UNKNOWN_OUTCOME,
                         "the leader changed while the request was in flight: check whether it took effect before"
                                 + " trying again"));
             }

@@ -53,24 +53,24 @@ public final class AdminListener implements AutoCloseable {
      */
     public AdminListener(
             InetSocketAddress listen,
-            AdminDependencies parts,
+            AdminDependencies dependencies,
             Function<ReplicaId, Optional<HostPort>> replicas,
             PeerAuthenticator authenticator,
             PeerProver prover,
             InstantSource clock)
             throws IOException {
         leaderAdmin = new PeerAdminClient(replicas, prover);
-        features = new FeatureLevelCommands(parts.leading().upgrade(), leaderAdmin);
-        parts.stops().setSender(report -> broadcastStop(parts.node(), leaderAdmin, report));
+        features = new FeatureLevelCommands(dependencies.leading().upgrade(), leaderAdmin);
+        dependencies.stops().setSender(report -> broadcastStop(dependencies.node(), leaderAdmin, report));
         NettyServerBuilder builder = PeerEndpoints.listener(listen, REQUEST_BYTES_MAX);
         authenticator.guard(builder);
-        authenticator.onRejection(parts.rights().missing().operators()::deniedServer);
+        authenticator.onRejection(dependencies.rights().missing().operators()::deniedServer);
         threads = new BlockingRpcExecutor("admin", THREADS, WAITING_MAX);
-        AuditRecorder changes = new AuditRecorder(parts, leaderAdmin, clock);
-        AuditEventFormatter words = new AuditEventFormatter(parts.state().settings());
-        AdminRpcTable calls = new AdminRpcTable(parts, leaderAdmin, features, changes, clock);
+        AuditRecorder changes = new AuditRecorder(dependencies, leaderAdmin, clock);
+        AuditEventFormatter words = new AuditEventFormatter(dependencies.state().settings());
+        AdminRpcTable calls = new AdminRpcTable(dependencies, leaderAdmin, features, changes, clock);
         ServerServiceDefinition service = calls.service();
-        ClientAuthorizer rights = parts.rights();
+        ClientAuthorizer rights = dependencies.rights();
         builder.addService(ServerInterceptors.intercept(
                 service,
                 new AuditInterceptor(changes, calls, words, threads),

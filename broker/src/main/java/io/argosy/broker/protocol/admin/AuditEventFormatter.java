@@ -1,7 +1,8 @@
 package io.argosy.broker.protocol.admin;
 
+import static com.google.protobuf.Descriptors.FieldDescriptor.JavaType.BYTE_STRING;
+
 import com.google.protobuf.Descriptors.EnumValueDescriptor;
-import com.google.protobuf.Descriptors.FieldDescriptor.JavaType;
 import com.google.protobuf.Message;
 import io.argosy.broker.state.settings.ClusterSettingsApplier;
 import io.argosy.proto.v1.AdminGrpc;
@@ -148,7 +149,7 @@ final class AuditEventFormatter {
     /** Lists the fields that are set, except for bytes fields, which may contain secrets. */
     private static String details(Message message, Set<String> without) {
         return message.getAllFields().entrySet().stream()
-                .filter(field -> field.getKey().getJavaType() != JavaType.BYTE_STRING
+                .filter(field -> field.getKey().getJavaType() != BYTE_STRING
                         // The audit event has its own timestamp.
                         && !field.getKey().getName().equals("changed_millis")
                         && !without.contains(field.getKey().getName()))

@@ -1,6 +1,7 @@
 package io.argosy.broker.protocol.admin;
 
 import com.google.protobuf.Message;
+import io.argosy.broker.protocol.admin.AuditEventFormatter.AuditText;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminStatus;
 import io.argosy.proto.v1.ChangeNote;
@@ -74,7 +75,7 @@ final class AuditInterceptor implements ServerInterceptor {
 
             @Override
             public void onHalfClose() {
-                Optional<AuditEventFormatter.AuditText> what = request == null
+                Optional<AuditText> what = request == null
                         ? Optional.empty() // The handler rejects a call without a request.
                         : words.of(calls.row(call.getMethodDescriptor()).note(), request);
                 if (what.isEmpty()) {
@@ -109,8 +110,7 @@ final class AuditInterceptor implements ServerInterceptor {
         };
     }
 
-    private static ChangeNote note(
-            AdminCaller operator, MethodDescriptor<?, ?> method, AuditEventFormatter.AuditText what) {
+    private static ChangeNote note(AdminCaller operator, MethodDescriptor<?, ?> method, AuditText what) {
         return ChangeNote.newBuilder()
                 .setKind(AuditEventFormatter.kind(method))
                 .setBy(operator.toProto())
@@ -128,7 +128,7 @@ final class AuditInterceptor implements ServerInterceptor {
     }
 
     /** A change that is being executed and has an audit event. */
-    private record AuditedChange(String caller, AuditEventFormatter.AuditText what) {}
+    private record AuditedChange(String caller, AuditText what) {}
 
     /** Records the response status as the outcome of the audit event. */
     private final class OutcomeRecordingCall<Q, A> extends SimpleForwardingServerCall<Q, A> {

@@ -5,7 +5,7 @@ import com.google.protobuf.MessageLite;
 import io.argosy.broker.leader.access.AccessAuditor;
 import io.argosy.broker.leader.core.CommandProposer;
 import io.argosy.broker.leader.core.CommandProposer.Outcome;
-import io.argosy.broker.state.audit.AuditLog;
+import io.argosy.broker.state.audit.AuditLog.AuditEvent;
 import io.argosy.broker.state.command.RecordAuditEvent;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.proto.v1.AdminCode;
@@ -49,22 +49,22 @@ final class AuditRecorder {
      */
     private static final int KEPT = 10_000;
 
-    private final AdminDependencies parts;
+    private final AdminDependencies dependencies;
     private final PeerAdminClient leaderAdmin;
     private final InstantSource clock;
-    private final AccessAuditor noticed;
+    private final AccessAuditor auditor;
 
-    AuditRecorder(AdminDependencies parts, PeerAdminClient leaderAdmin, InstantSource clock) {
-        this.parts = parts;
+    AuditRecorder(AdminDependencies dependencies, PeerAdminClient leaderAdmin, InstantSource clock) {
+        this.dependencies = dependencies;
         this.leaderAdmin = leaderAdmin;
         this.clock = clock;
-        this.noticed = parts.rights().missing().operators();
-        noticed.setSink(this::notice);
+        this.auditor = dependencies.rights().missing().operators();
+        auditor.setSink(this::notice);
     }
 
     /** Returns the recorder of audit events other than changes: failed logins, denied requests and message reads. */
     AccessAuditor noticed() {
-        return noticed;
+        return auditor;
     }
 
     private void notice(ChangeNote note) {
@@ -81,7 +81,7 @@ final class AuditRecorder {
 
     /** Returns whether the audit log is enabled, which requires all replicas to support its command. */
     boolean isEnabled() {
-        return parts.state().features().isOn(Feature.AUDIT);
+        return dependencies.state().features().isOn(Feature.AUDIT);
     }
 
     /**
@@ -90,7 +90,7 @@ final class AuditRecorder {
      * recorded changes.
      */
     boolean recordsAllKinds() {
-        return parts.state().features().isOn(Feature.AUDIT_ROOMS);
+        return dependencies.state().features().isOn(Feature.AUDIT_ROOMS);
     }
 
     /**
@@ -168,7 +168,7 @@ final class AuditRecorder {
     }
 
     private void propose(NoteChangeRequest request, Consumer<Outcome<Long>> listener) {
-        parts.leading().proposals().propose(command(request), Long.class, listener);
+        dependencies.leading().proposals().propose(command(request), Long.class, listener);
     }
 
     private RecordAuditEvent command(NoteChangeRequest request) {
@@ -212,7 +212,7 @@ final class AuditRecorder {
         if (outcome instanceof Outcome.Busy<Long> busy) {
             return refused(AdminResponses.failedPrecondition(busy.reason() + "; try again in a moment"));
         }
-        return refused(AdminResponses.noLeader(parts.groupName()));
+        return refused(AdminResponses.noLeader(dependencies.groupName()));
     }
 
     private static NoteChangeResponse refused(AdminStatus why) {
@@ -224,17 +224,18 @@ final class AuditRecorder {
         List<NoteKind> kinds = request.getKindsCount() == 0
                 ? List.of(NoteKind.NOTE_KIND_CHANGE, NoteKind.NOTE_KIND_RIGHTS)
                 : request.getKindsList();
-        List<AuditLog.AuditEvent> found = parts.state()
+        List<AuditEvent> found = dependencies
+                .state()
                 .changes()
                 .newest(
                         request.getBefore(),
                         request.getSinceMillis(),
                         size + 1,
                         note -> kinds.contains(read(note).getKind()));
-        ListChangesResponse.Builder response =
+        var response =
                 ListChangesResponse.newBuilder().setStatus(AdminResponses.OK).setMore(found.size() > size);
         try {
-            for (AuditLog.AuditEvent change : found.subList(0, Math.min(size, found.size()))) {
+            for (AuditEvent change : found.subList(0, Math.min(size, found.size()))) {
                 response.addChanges(toProto(change));
             }
         } catch (InvalidProtocolBufferException e) {
@@ -245,7 +246,7 @@ final class AuditRecorder {
         call.respond(response.build());
     }
 
-    private static NotedChange toProto(AuditLog.AuditEvent change) throws InvalidProtocolBufferException {
+    private static NotedChange toProto(AuditEvent change) throws InvalidProtocolBufferException {
         NotedChange.Builder told = NotedChange.newBuilder()
                 .setNumber(change.number())
                 .setAtMillis(change.millis())

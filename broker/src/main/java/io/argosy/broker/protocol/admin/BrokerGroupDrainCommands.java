@@ -15,18 +15,19 @@ import java.time.InstantSource;
 
 /** Handles the admin requests that drain, undrain and remove a broker group. They run on the group's leader. */
 final class BrokerGroupDrainCommands {
-    private final AdminDependencies parts;
+    private final AdminDependencies dependencies;
     private final InstantSource clock;
     private final BrokerGroupLifecycle stage;
 
     /** The index of the last applied entry, or 0 before the first. */
     private volatile long appliedIndex;
 
-    BrokerGroupDrainCommands(AdminDependencies parts, InstantSource clock) {
-        this.parts = parts;
+    BrokerGroupDrainCommands(AdminDependencies dependencies, InstantSource clock) {
+        this.dependencies = dependencies;
         this.clock = clock;
-        this.stage = parts.topics().lifecycle();
-        parts.state()
+        this.stage = dependencies.topics().lifecycle();
+        dependencies
+                .state()
                 .machine()
                 .onApplied(entries ->
                         appliedIndex = entries.get(entries.size() - 1).index());
@@ -38,9 +39,9 @@ final class BrokerGroupDrainCommands {
 
     private DescribeLeftResponse left() {
         DescribeLeftResponse.Builder left = RemainingDataScan.of(
-                parts.state(),
-                parts.leading().clients().subscriptionsByGroup(),
-                parts.groupName(),
+                dependencies.state(),
+                dependencies.leading().clients().subscriptionsByGroup(),
+                dependencies.groupName(),
                 DelayedMessageCommands.LOOKUPS_MAX);
         long knownMillis = stage.propagatedMillis();
         long producers = stage.current() == BrokerGroupStage.LEAVING && clock.millis() < knownMillis ? producers() : 0;
@@ -56,7 +57,7 @@ final class BrokerGroupDrainCommands {
     }
 
     private long producers() {
-        return parts.leading().clients().list("", Integer.MAX_VALUE, "").stream()
+        return dependencies.leading().clients().list("", Integer.MAX_VALUE, "").stream()
                 .filter(client ->
                         client.type() == ClientKind.PRODUCER && client.end() == ClientDescription.DepartureKind.NONE)
                 .count();
@@ -102,6 +103,6 @@ final class BrokerGroupDrainCommands {
     }
 
     private AdminStatus refusal(String why) {
-        return AdminResponses.failedPrecondition("broker group " + parts.groupName() + " " + why);
+        return AdminResponses.failedPrecondition("broker group " + dependencies.groupName() + " " + why);
     }
 }

@@ -19,7 +19,7 @@ record ClientCommands(ClientRegistry clients) {
         int size = AdminResponses.pageSize(request.getLimit());
         AdminCaller operator = AdminCaller.current();
         List<ClientDescription> found = seen(operator, request, size + 1);
-        ListClientsResponse.Builder response =
+        var response =
                 ListClientsResponse.newBuilder().setStatus(AdminResponses.OK).setMore(found.size() > size);
         found.stream().limit(size).map(client -> info(client, operator)).forEach(response::addClients);
         call.respond(response.build());

@@ -95,8 +95,7 @@ record ClusterSettingsCommands(AdminDependencies parts, InstantSource clock) {
     }
 
     void missing(ListMissingRightsRequest request, AdminCall<ListMissingRightsResponse> call) {
-        ListMissingRightsResponse.Builder response =
-                ListMissingRightsResponse.newBuilder().setStatus(AdminResponses.OK);
+        var response = ListMissingRightsResponse.newBuilder().setStatus(AdminResponses.OK);
         MissingPermissionTracker missing = parts.rights().missing();
         response.setSinceMillis(missing.sinceMillis()).setIncomplete(missing.isIncomplete());
         missing.list().stream()

@@ -1,5 +1,7 @@
 package io.argosy.broker.protocol.admin;
 
+import static java.time.Instant.ofEpochMilli;
+
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.argosy.broker.state.command.ReplaceClusterSettings;
 import io.argosy.proto.v1.AccessMode;
@@ -9,7 +11,6 @@ import io.argosy.proto.v1.SettingsTable;
 import io.argosy.proto.v1.User;
 import io.argosy.wire.access.AccessPermission.Action;
 import io.argosy.wire.access.Quota;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -104,8 +105,7 @@ final class ClusterSettingsDiff {
             changes.add("user " + name + " remoting-admin " + !after.getRemotingAdminDisabled());
         }
         if (from.getCertificatesSinceMillis() != after.getCertificatesSinceMillis()) {
-            changes.add("certificates of user " + name + " since "
-                    + Instant.ofEpochMilli(after.getCertificatesSinceMillis()));
+            changes.add("certificates of user " + name + " since " + ofEpochMilli(after.getCertificatesSinceMillis()));
         }
         for (Quota quota : Quota.values()) {
             long limit = quota.of(after);

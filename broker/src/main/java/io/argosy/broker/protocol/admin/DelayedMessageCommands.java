@@ -4,7 +4,7 @@ import io.argosy.broker.api.RecallHandle;
 import io.argosy.broker.leader.timer.UpcomingDelayedMessages;
 import io.argosy.broker.state.command.CancelPendingMessage;
 import io.argosy.broker.state.pending.PendingMessage;
-import io.argosy.broker.state.pending.PendingMessageTable;
+import io.argosy.broker.state.pending.PendingMessageTable.CancelResult;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminStatus;
@@ -126,12 +126,11 @@ record DelayedMessageCommands(AdminDependencies parts, InstantSource clock) {
         }
         call.change(
                 new CancelPendingMessage(clock.millis(), known.ticket(), known.topicId()),
-                PendingMessageTable.CancelResult.class,
+                CancelResult.class,
                 withdrawal -> recalled(known, withdrawal, clock.millis()));
     }
 
-    private static RecallTimerResponse recalled(
-            RecallHandle handle, PendingMessageTable.CancelResult withdrawal, long nowMillis) {
+    private static RecallTimerResponse recalled(RecallHandle handle, CancelResult withdrawal, long nowMillis) {
         AdminStatus status = switch (withdrawal) {
             case DONE, AGAIN -> AdminResponses.OK;
             case GONE, OTHER_TOPIC, COMMITTED ->

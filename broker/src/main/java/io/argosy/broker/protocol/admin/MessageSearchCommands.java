@@ -93,15 +93,15 @@ final class MessageSearchCommands {
 
     private final TopicCatalog topics;
     private final AdminDependencies.MessageLookup messages;
-    private final AccessAuditor noticed;
+    private final AccessAuditor auditor;
 
     /**
      * Creates the handler.
      *
-     * @param noticed records in the audit log which caller reads which topic
+     * @param auditor records in the audit log which caller reads which topic
      */
-    MessageSearchCommands(TopicCatalog topics, AdminDependencies.MessageLookup messages, AccessAuditor noticed) {
-        this.noticed = noticed;
+    MessageSearchCommands(TopicCatalog topics, AdminDependencies.MessageLookup messages, AccessAuditor auditor) {
+        this.auditor = auditor;
         this.topics = topics;
         this.messages = messages;
     }
@@ -178,11 +178,11 @@ final class MessageSearchCommands {
     void explain(ExplainMessageRequest request, StreamObserver<ExplainMessageResponse> answers) {
         ExplainMessageResponse.Builder response = ExplainMessageResponse.newBuilder();
         answer(answers, response::setStatus, response::build, () -> {
-            MessageHistory life = messages.life(request.getMessageId(), request.getGroup());
-            response.setPartial(!life.whole());
-            addHistory(life, response);
+            MessageHistory history = messages.life(request.getMessageId(), request.getGroup());
+            response.setPartial(!history.whole());
+            addHistory(history, response);
             if (!response.getMessage().isEmpty() || !isGuess(request.getMessageId())) {
-                response.setReadBytes(life.readBytes());
+                response.setReadBytes(history.readBytes());
             }
             return AdminResponses.OK;
         });
@@ -207,19 +207,19 @@ final class MessageSearchCommands {
                 }
             }
         }
-        read.forEach(topic -> noticed.read(operator.toProto(), topic));
+        read.forEach(topic -> auditor.read(operator.toProto(), topic));
     }
 
     /**
      * Adds the visible part of a message's history to the response. The permissions of the topic that the message was
      * first sent to apply.
      */
-    private void addHistory(MessageHistory life, ExplainMessageResponse.Builder response) {
+    private void addHistory(MessageHistory history, ExplainMessageResponse.Builder response) {
         Optional<MessageHistory.QueuePosition> origin = Stream.concat(
-                        life.events().stream().map(MessageHistory.Event::place),
-                        life.fates().stream().map(MessageHistory.GroupStatus::place))
+                        history.events().stream().map(MessageHistory.Event::place),
+                        history.fates().stream().map(MessageHistory.GroupStatus::place))
                 .findFirst();
-        if (origin.isEmpty() && life.message().isEmpty()) {
+        if (origin.isEmpty() && history.message().isEmpty()) {
             return;
         }
         AdminCaller operator = AdminCaller.current();
@@ -230,16 +230,16 @@ final class MessageSearchCommands {
         }
         Optional<AccessPermission> lacks = rights.toRead(topicId);
         lacks.ifPresent(right -> response.setLacks(right.toString()));
-        life.message().ifPresent(message -> response.setMessage(MessageVisibility.shown(message, lacks.isEmpty())));
-        if (life.message().isPresent() && lacks.isEmpty()) {
-            noticed.read(operator.toProto(), rights.storedName(topicId));
+        history.message().ifPresent(message -> response.setMessage(MessageVisibility.shown(message, lacks.isEmpty())));
+        if (history.message().isPresent() && lacks.isEmpty()) {
+            auditor.read(operator.toProto(), rights.storedName(topicId));
         }
-        Predicate<MessageHistory.QueuePosition> seen = place -> rights.sees(place.topicId());
-        life.events().stream()
+        Predicate<MessageHistory.QueuePosition> seen = position -> rights.sees(position.topicId());
+        history.events().stream()
                 .filter(event -> seen.test(event.place()) && event.to().stream().allMatch(seen))
                 .filter(event -> event.group().isEmpty() || operator.seesGroup(event.group()))
                 .forEach(event -> response.addEvents(toProto(event, rights)));
-        life.fates().stream()
+        history.fates().stream()
                 .filter(fate -> seen.test(fate.place()) && operator.seesGroup(fate.group()))
                 .forEach(fate -> response.addFates(toProto(fate)));
     }
@@ -249,8 +249,8 @@ final class MessageSearchCommands {
             Consumer<AdminStatus> status,
             Supplier<T> response,
             Supplier<AdminStatus> question) {
-        SearchLimiter room = AdminCaller.current().isUser() ? forUsers : forSecret;
-        if (!room.enter()) {
+        SearchLimiter limiter = AdminCaller.current().isUser() ? forUsers : forSecret;
+        if (!limiter.enter()) {
             answers.onError(busy("this replica is busy with other searches: try again in a moment"));
             return;
         }
@@ -264,7 +264,7 @@ final class MessageSearchCommands {
             answers.onError(e); // The caller lacks a permission.
             return;
         } finally {
-            room.leave();
+            limiter.leave();
         }
         AdminResponses.respond(answers, response.get());
     }
@@ -316,7 +316,7 @@ final class MessageSearchCommands {
         if (rights.readsFailures(event.place().topicId(), event.group())) {
             told.setFailure(event.failure());
         }
-        event.to().ifPresent(place -> told.setTo(toProto(place)));
+        event.to().ifPresent(position -> told.setTo(toProto(position)));
         event.committedMillis().ifPresent(told::setCommittedMillis);
         return told.build();
     }
@@ -334,12 +334,12 @@ final class MessageSearchCommands {
                 .build();
     }
 
-    private MessagePlace toProto(MessageHistory.QueuePosition place) {
+    private MessagePlace toProto(MessageHistory.QueuePosition position) {
         MessagePlace.Builder told = MessagePlace.newBuilder()
-                .setTopic(topics.nameOf(place.topicId()))
-                .setQueueId(place.queueId());
-        if (place.offset() >= 0) {
-            told.setOffset(place.offset());
+                .setTopic(topics.nameOf(position.topicId()))
+                .setQueueId(position.queueId());
+        if (position.offset() >= 0) {
+            told.setOffset(position.offset());
         }
         return told.build();
     }

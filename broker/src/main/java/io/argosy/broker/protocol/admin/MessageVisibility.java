@@ -1,5 +1,7 @@
 package io.argosy.broker.protocol.admin;
 
+import static io.argosy.wire.name.ResourceNames.DEAD_LETTER_PREFIX;
+
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.argosy.broker.state.topic.TopicCatalog;
@@ -9,7 +11,6 @@ import io.argosy.proto.v2.SystemProperties;
 import io.argosy.wire.access.AccessPermission;
 import io.argosy.wire.access.AccessPermission.Action;
 import io.argosy.wire.access.AccessPermission.Resource;
-import io.argosy.wire.name.ResourceNames;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 
@@ -47,8 +48,7 @@ record MessageVisibility(AdminCaller operator, TopicCatalog topics) {
      * stored in the group's dead-letter queue, so both subscribe permissions are required.
      */
     boolean readsFailures(int topicId, String group) {
-        return reads(topicId)
-                && operator.may(Action.SUBSCRIBE, Resource.TOPIC, ResourceNames.DEAD_LETTER_PREFIX + group);
+        return reads(topicId) && operator.may(Action.SUBSCRIBE, Resource.TOPIC, DEAD_LETTER_PREFIX + group);
     }
 
     private boolean may(Action action, int topicId) {

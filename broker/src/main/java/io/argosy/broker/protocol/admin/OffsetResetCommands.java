@@ -52,8 +52,8 @@ record OffsetResetCommands(AdminDependencies parts) {
             return;
         }
         log.info("consumer group offsets reset group={} topic={} offsets={}", request.getGroup(), topic, offsets);
-        ResetMode move = request.getAheadOnly() ? ResetMode.SKIP : ResetMode.SEEK;
-        parts.leading().seek(request.getGroup(), topic.get().topicId(), move, offsets, outcome -> {
+        ResetMode mode = request.getAheadOnly() ? ResetMode.SKIP : ResetMode.SEEK;
+        parts.leading().seek(request.getGroup(), topic.get().topicId(), mode, offsets, outcome -> {
             if (outcome.isDone()) {
                 call.respond(response.build());
             } else {

@@ -1,5 +1,7 @@
 package io.argosy.broker.protocol.admin;
 
+import static io.argosy.broker.protocol.admin.AdminResponses.OK;
+
 import io.argosy.broker.leader.deadletter.DeadLetterOperations.DeadLetterRef;
 import io.argosy.broker.leader.deadletter.DeadLetterOperations.MoveResult;
 import io.argosy.broker.leader.deadletter.DeadLetterOperations.RedriveGuard;
@@ -50,7 +52,7 @@ record RedriveCommands(AdminDependencies parts) {
                         call.end(AdminResponses.failedPrecondition(page.problem()));
                     } else {
                         call.respond(ListDeadLettersResponse.newBuilder()
-                                .setStatus(AdminResponses.OK)
+                                .setStatus(OK)
                                 .addAllLetters(page.letters().stream()
                                         .map(RedriveCommands::info)
                                         .toList())
@@ -118,9 +120,7 @@ record RedriveCommands(AdminDependencies parts) {
             }
             call.respond(RedriveResponse.newBuilder()
                     .setStatus(
-                            redriven.problem().isEmpty()
-                                    ? AdminResponses.OK
-                                    : AdminResponses.failedPrecondition(redriven.problem()))
+                            redriven.problem().isEmpty() ? OK : AdminResponses.failedPrecondition(redriven.problem()))
                     .setMoved(redriven.moved())
                     .build());
         };
@@ -172,8 +172,8 @@ record RedriveCommands(AdminDependencies parts) {
         }
         parts.consuming()
                 .deadLetter(
-                        request.getGroup(), request.getTopic(), request.getQueueId(), request.getOffset(), buried -> {
-                            switch (buried.outcome()) {
+                        request.getGroup(), request.getTopic(), request.getQueueId(), request.getOffset(), moved -> {
+                            switch (moved.outcome()) {
                                 case DONE -> {
                                     log.info(
                                             "an operator moved a message to the dead-letter queue group={} topic={} queueId={} offset={}",
@@ -181,23 +181,23 @@ record RedriveCommands(AdminDependencies parts) {
                                             request.getTopic(),
                                             request.getQueueId(),
                                             request.getOffset());
-                                    call.respond(done(buried));
+                                    call.respond(done(moved));
                                 }
                                 case NOT_LEADING -> call.rejectNoLeader();
-                                case NOT_FOUND -> call.end(AdminResponses.notFound(buried.problem()));
-                                case REFUSED -> call.end(AdminResponses.failedPrecondition(buried.problem()));
+                                case NOT_FOUND -> call.end(AdminResponses.notFound(moved.problem()));
+                                case REFUSED -> call.end(AdminResponses.failedPrecondition(moved.problem()));
                             }
                         });
     }
 
-    private static BuryMessageResponse done(MoveResult buried) {
+    private static BuryMessageResponse done(MoveResult moved) {
         BuryMessageResponse.Builder response = BuryMessageResponse.newBuilder()
-                .setStatus(AdminResponses.OK)
-                .setMessageId(buried.messageId())
-                .setMessageGroup(buried.messageGroup())
-                .setClientId(buried.clientId())
-                .setHeldBy(buried.heldBy());
-        buried.heldOffset().ifPresent(response::setHeldOffset);
+                .setStatus(OK)
+                .setMessageId(moved.messageId())
+                .setMessageGroup(moved.messageGroup())
+                .setClientId(moved.clientId())
+                .setHeldBy(moved.heldBy());
+        moved.heldOffset().ifPresent(response::setHeldOffset);
         return response.build();
     }
 }

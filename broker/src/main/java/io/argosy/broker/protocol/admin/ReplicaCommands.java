@@ -32,23 +32,23 @@ final class ReplicaCommands {
 
     private static final int LOSSES_MAX = 100;
 
-    private final AdminDependencies parts;
+    private final AdminDependencies dependencies;
     private final FeatureLevelCommands features;
     private final InstantSource clock;
     private final long startedMillis;
 
-    ReplicaCommands(AdminDependencies parts, FeatureLevelCommands features, InstantSource clock) {
-        this.parts = parts;
+    ReplicaCommands(AdminDependencies dependencies, FeatureLevelCommands features, InstantSource clock) {
+        this.dependencies = dependencies;
         this.features = features;
         this.clock = clock;
         this.startedMillis = clock.millis();
     }
 
     void bootstrap(BootstrapRequest request, AdminCall<BootstrapResponse> call) {
-        log.info("bootstrap requested group={}", parts.groupName());
-        var unused = parts.node().bootstrap().whenComplete((uuid, failure) -> {
+        log.info("bootstrap requested group={}", dependencies.groupName());
+        var unused = dependencies.node().bootstrap().whenComplete((uuid, failure) -> {
             if (failure == null) {
-                log.info("group created name={} uuid={}", parts.groupName(), uuid);
+                log.info("group created name={} uuid={}", dependencies.groupName(), uuid);
                 call.respond(BootstrapResponse.newBuilder()
                         .setStatus(AdminResponses.OK)
                         .setGroupUuid(DescribeClusterService.bytes(uuid))
@@ -68,10 +68,10 @@ final class ReplicaCommands {
     }
 
     void describeReplica(DescribeReplicaRequest request, AdminCall<DescribeReplicaResponse> call) {
-        RaftStatus status = parts.node().status();
+        RaftStatus status = dependencies.node().status();
         DescribeReplicaResponse.Builder response = DescribeReplicaResponse.newBuilder()
                 .setStatus(AdminResponses.OK)
-                .setGroupName(parts.groupName())
+                .setGroupName(dependencies.groupName())
                 .setReplicaId(status.self().value())
                 .setStoreUuid(DescribeClusterService.bytes(status.storeUuid()))
                 .setRole(role(status))
@@ -122,11 +122,12 @@ final class ReplicaCommands {
                         .setFromIndex(damage.fromIndex())
                         .setToIndex(damage.toIndex())
                         .setDetail(damage.detail())));
-        response.addAllStopped(parts.stops()
+        response.addAllStopped(dependencies
+                .stops()
                 .known(id -> status.peers().stream()
                         .anyMatch(peer -> peer.id().value() == id && peer.reachable() && !peer.silent())));
         addUnread(response);
-        parts.more().accept(response);
+        dependencies.more().accept(response);
         features.describe(response);
         call.respond(response.build());
     }
@@ -136,13 +137,14 @@ final class ReplicaCommands {
      * messages.
      */
     private void addUnread(DescribeReplicaResponse.Builder response) {
-        parts.leading().deletedUnread().losses().stream()
+        dependencies.leading().deletedUnread().losses().stream()
                 .limit(LOSSES_MAX)
                 .forEach(loss -> response.addDeletedUnread(DeletedUnread.newBuilder()
                         .setGroup(loss.group())
                         .setTopic(loss.topic().name())
                         .setMessages(loss.messages())));
-        parts.leading()
+        dependencies
+                .leading()
                 .retention()
                 .fullTopics()
                 .forEach(full -> response.addFullTopics(
@@ -173,14 +175,14 @@ final class ReplicaCommands {
             return;
         }
         // Read the status before starting: the caller waits until the number of finished scrubs exceeds this value.
-        ScrubStatus now = parts.node().scrubStatus();
+        ScrubStatus now = dependencies.node().scrubStatus();
         if (request.getBegin()) {
             log.info("scrub requested bytesPerSecond={}", request.getBytesPerSecond());
-            parts.node().scrub(request.getBytesPerSecond());
+            dependencies.node().scrub(request.getBytesPerSecond());
         }
         call.respond(ScrubResponse.newBuilder()
                 .setStatus(AdminResponses.OK)
-                .setReplicaId(parts.node().status().self().value())
+                .setReplicaId(dependencies.node().status().self().value())
                 .setRunning(now.running())
                 .setFinished(now.finished())
                 .setDoneBytes(now.doneBytes())

@@ -8,17 +8,17 @@ import java.security.SecureRandom;
 
 /** Serves the settings of topics and consumer groups to other broker groups, which copy the newer ones. */
 final class SettingsSyncHandler {
-    private final AdminDependencies parts;
+    private final AdminDependencies dependencies;
     /** A random offset added to revisions, so that revisions from different processes do not collide. */
     private final long process = new SecureRandom().nextLong();
 
-    SettingsSyncHandler(AdminDependencies parts) {
-        this.parts = parts;
+    SettingsSyncHandler(AdminDependencies dependencies) {
+        this.dependencies = dependencies;
     }
 
     void list(ListChangedSettingsRequest request, AdminCall<ListChangedSettingsResponse> call) {
         SettingsSyncView settings =
-                new SettingsSyncView(parts.topics(), parts.state().progress());
+                new SettingsSyncView(dependencies.topics(), dependencies.state().progress());
         ListChangedSettingsResponse.Builder response = ListChangedSettingsResponse.newBuilder()
                 .setStatus(AdminResponses.OK)
                 .setRevision(process + settings.revision());

@@ -1,6 +1,6 @@
 package io.argosy.broker.protocol.admin;
 
-import io.argosy.broker.leader.leases.FailureBackoff;
+import io.argosy.broker.leader.leases.FailureBackoff.BackoffStatus;
 import io.argosy.broker.leader.session.GroupSubscriptions;
 import io.argosy.broker.state.group.ConsumerGroupViews.GroupView;
 import io.argosy.broker.state.group.ConsumerGroupViews.QueueView;
@@ -45,7 +45,7 @@ record TopicAndGroupStatistics(AdminDependencies parts) {
     }
 
     private GroupFigures ofGroup(String name, int clients, Optional<GroupSubscriptions> reading) {
-        GroupFigures.Builder figures =
+        var figures =
                 GroupFigures.newBuilder().setName(name).setClients(clients).setDeadLetters(deadLetters(name));
         List<QueueView> queues =
                 parts.state().progress().group(name).map(GroupView::queues).orElse(List.of());
@@ -79,7 +79,7 @@ record TopicAndGroupStatistics(AdminDependencies parts) {
 
     private GroupTopicFigures inTopic(
             String group, TopicView topic, TopicProgress progress, Optional<GroupSubscriptions> reading) {
-        Optional<FailureBackoff.BackoffStatus> waiting =
+        Optional<BackoffStatus> waiting =
                 parts.consuming().backoff(group, topic.topicId()).filter(any -> progress.lag() > 0);
         return GroupTopicFigures.newBuilder()
                 .setTopic(topic.name())
@@ -88,10 +88,8 @@ record TopicAndGroupStatistics(AdminDependencies parts) {
                 .setInFlight(progress.inFlight())
                 .setSubscribed(
                         reading.filter(read -> read.mayRead(topic.name())).isPresent())
-                .setAllFailSinceMillis(
-                        waiting.map(FailureBackoff.BackoffStatus::sinceMillis).orElse(0L))
-                .setAllFailRefused(
-                        waiting.filter(FailureBackoff.BackoffStatus::refused).isPresent())
+                .setAllFailSinceMillis(waiting.map(BackoffStatus::sinceMillis).orElse(0L))
+                .setAllFailRefused(waiting.filter(BackoffStatus::refused).isPresent())
                 .setDone(progress.done())
                 .setDeletedUnread(progress.deletedUnread())
                 .setFailing(parts.state().progress().countFailing(group, topic.topicId()))

@@ -1,5 +1,8 @@
 package io.argosy.broker.protocol.admin;
 
+import static io.argosy.broker.protocol.admin.DelayedMessageCommands.LOOKUPS_MAX;
+
+import io.argosy.broker.protocol.admin.PendingMessageCounter.TopicCounts;
 import io.argosy.broker.state.command.ConfigureTopic;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
@@ -207,13 +210,9 @@ record TopicCommands(AdminDependencies parts, InstantSource clock) {
                 ? 0
                 : storedBefore(request.getName(), old.untilMillis() - request.getRetentionMillis());
         long changedMillis = call.changeTime(request.getChangedMillis(), now);
-        call.change(
-                new ConfigureTopic(
-                        now,
-                        request.getName(),
-                        settings.changedAt(changedMillis).withGrace(old)),
-                TopicCommandOutcome.class,
-                outcome -> altered(outcome, now, tooOld));
+        var configure = new ConfigureTopic(
+                now, request.getName(), settings.changedAt(changedMillis).withGrace(old));
+        call.change(configure, TopicCommandOutcome.class, outcome -> altered(outcome, now, tooOld));
     }
 
     /** Counts the topic's messages that were stored before the given time. */
@@ -322,9 +321,7 @@ record TopicCommands(AdminDependencies parts, InstantSource clock) {
                 .flatMapToLong(OptionalLong::stream)
                 .max()
                 .ifPresent(newest -> response.setNewestMessageAgeMillis(Math.max(0, clock.millis() - newest)));
-        PendingMessageCounter.TopicCounts waiting = new PendingMessageCounter(
-                        parts.state().pending(), DelayedMessageCommands.LOOKUPS_MAX)
-                .ofTopic(topic.topicId());
+        TopicCounts waiting = new PendingMessageCounter(parts.state().pending(), LOOKUPS_MAX).ofTopic(topic.topicId());
         response.setWaitingMessages(waiting.messages())
                 .setOpenTransactions(waiting.transactions())
                 .setMoreWaiting(waiting.more());

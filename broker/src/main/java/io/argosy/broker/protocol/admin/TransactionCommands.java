@@ -2,7 +2,7 @@ package io.argosy.broker.protocol.admin;
 
 import io.argosy.broker.api.RecallHandle;
 import io.argosy.broker.leader.timer.TransactionCheckScheduler;
-import io.argosy.broker.state.command.EnqueueCondition;
+import io.argosy.broker.state.command.EnqueueCondition.Commit;
 import io.argosy.broker.state.pending.PendingMessage;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminStatus;
@@ -76,13 +76,9 @@ record TransactionCommands(AdminDependencies parts, InstantSource clock) {
                 .setChecks(parts.askedTransactions().checks(half))
                 .setNextCheckMillis(parts.askedTransactions().nextCheckMillis(half))
                 .setParked(parked)
-                .setTransactionId(new RecallHandle(
-                                parts.groupName(),
-                                half.topicId(),
-                                new EnqueueCondition.Commit(),
-                                half.ticket(),
-                                content.id())
-                        .encode())
+                .setTransactionId(
+                        new RecallHandle(parts.groupName(), half.topicId(), new Commit(), half.ticket(), content.id())
+                                .encode())
                 .build();
     }
 

@@ -4,6 +4,7 @@ import io.argosy.broker.leader.core.CommandProposer.Outcome;
 import io.argosy.broker.state.command.ExtendTopicToGroup.Subscriber;
 import io.argosy.broker.state.command.ResolveDeletion;
 import io.argosy.broker.state.command.UndoWindow;
+import io.argosy.broker.state.command.UndoWindow.Result;
 import io.argosy.broker.state.group.ConsumerGroupViews.GroupView;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.AdminCode;
@@ -138,7 +139,7 @@ record UndeleteCommands(AdminDependencies parts, InstantSource clock) {
                             call.deletedUntil(false, now),
                             call.changeTime(request.getChangedMillis(), now),
                             name),
-                    UndoWindow.Result.class,
+                    Result.class,
                     result -> answer.setStatus(status(result, TOPIC, request)).build());
         }
     }
@@ -213,7 +214,7 @@ record UndeleteCommands(AdminDependencies parts, InstantSource clock) {
                             step(request),
                             outcome -> call.end(
                                     outcome instanceof Outcome.Done<?> done
-                                            ? status((UndoWindow.Result) done.result(), GROUP, request)
+                                            ? status((Result) done.result(), GROUP, request)
                                             : AdminResponses.ofGroupChange(outcome, "argosy group list")));
         }
     }
@@ -227,12 +228,9 @@ record UndeleteCommands(AdminDependencies parts, InstantSource clock) {
         call.change(
                 ResolveDeletion.purgeTopic(
                         clock.millis(), request.getId(), topic.get().deletedUntilMillis()),
-                UndoWindow.Result.class,
+                Result.class,
                 result -> DeleteTopicResponse.newBuilder()
-                        .setStatus(
-                                result == UndoWindow.Result.DONE
-                                        ? AdminResponses.OK
-                                        : missing(TOPIC, request.getName()))
+                        .setStatus(result == Result.DONE ? AdminResponses.OK : missing(TOPIC, request.getName()))
                         .build());
     }
 
@@ -250,7 +248,7 @@ record UndeleteCommands(AdminDependencies parts, InstantSource clock) {
         return idOfName.equals(Optional.of(request.getId())) ? AdminResponses.OK : missing(kind, request.getName());
     }
 
-    private static AdminStatus status(UndoWindow.Result result, String kind, UndeleteRequest request) {
+    private static AdminStatus status(Result result, String kind, UndeleteRequest request) {
         return switch (result) {
             case DONE -> AdminResponses.OK;
             case MISSING -> missing(kind, request.getName());

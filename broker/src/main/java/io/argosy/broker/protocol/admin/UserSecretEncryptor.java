@@ -42,11 +42,10 @@ final class UserSecretEncryptor {
             response.addAllLockedKey(fresh.wrappedWith(cluster, random));
             keeper = Optional.of(fresh);
         } else {
-            keeper = UserSecretCipher.of(
-                    ClusterSettings.newBuilder()
-                            .addAllLockedKeys(request.getLockedKeysList())
-                            .build(),
-                    cluster);
+            var locked = ClusterSettings.newBuilder()
+                    .addAllLockedKeys(request.getLockedKeysList())
+                    .build();
+            keeper = UserSecretCipher.of(locked, cluster);
         }
         return keeper.map(known -> response.setStatus(AdminResponses.OK)
                         .setSealed(known.encrypt(request.getSecret().toByteArray(), random))

@@ -1,6 +1,8 @@
 package io.argosy.broker.protocol.registration;
 
-import io.argosy.broker.state.settings.SettingsSyncView;
+import static io.argosy.broker.state.settings.SettingsSyncView.PAGE_BYTES_MAX;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.AdminGrpc.AdminStub;
 import io.argosy.server.config.HostPort;
@@ -19,7 +21,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 
@@ -28,8 +29,7 @@ public final class BrokerGroupConnections implements AutoCloseable {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
-    private static final int ANSWER_BYTES_MAX =
-            Math.max(2 * ClusterSettingsValidator.BYTES_MAX, SettingsSyncView.PAGE_BYTES_MAX);
+    private static final int ANSWER_BYTES_MAX = Math.max(2 * ClusterSettingsValidator.BYTES_MAX, PAGE_BYTES_MAX);
 
     private final Supplier<List<BrokerGroup>> others;
     private final PeerProver prover;
@@ -87,9 +87,7 @@ public final class BrokerGroupConnections implements AutoCloseable {
         ManagedChannel channel = channels.computeIfAbsent(address, this::connect);
         var unused = prover.call(channel, () -> {
                     UnaryResponseFuture<A> answer = new UnaryResponseFuture<>();
-                    call.accept(
-                            AdminGrpc.newStub(channel).withDeadlineAfter(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS),
-                            answer);
+                    call.accept(AdminGrpc.newStub(channel).withDeadlineAfter(TIMEOUT.toMillis(), MILLISECONDS), answer);
                     return answer.future();
                 })
                 .whenComplete((answer, failure) -> {

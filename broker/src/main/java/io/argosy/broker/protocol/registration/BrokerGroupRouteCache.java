@@ -244,13 +244,8 @@ public final class BrokerGroupRouteCache implements RemoteTopicLocator, AutoClos
 
     /** Returns this broker group as its clients see it while no name server reports it. */
     private BrokerGroup unregistered() {
-        return new BrokerGroup(
-                ownGroup,
-                Optional.empty(),
-                0,
-                Optional.empty(),
-                List.of(new Replica(self, "", 0, "", true)),
-                Optional.of(1));
+        List<Replica> onlySelf = List.of(new Replica(self, "", 0, "", true));
+        return new BrokerGroup(ownGroup, Optional.empty(), 0, Optional.empty(), onlySelf, Optional.of(1));
     }
 
     private static String name(BrokerGroup group) {

@@ -31,7 +31,7 @@ public final class ClusterSettingsSync {
      */
     private static final int OTHERS_EVERY = 5;
 
-    private final LeaderLayer leading;
+    private final LeaderLayer layer;
     private final ClusterSettingsApplier settings;
     private final BrokerGroupConnections links;
     private final ClusterJoinGate joining;
@@ -41,9 +41,9 @@ public final class ClusterSettingsSync {
     private volatile String lastTrouble = "";
 
     public ClusterSettingsSync(
-            LeaderLayer leading, BrokerGroupConnections links, ClusterJoinGate joining, InstantSource clock) {
-        this.leading = leading;
-        this.settings = leading.state().settings();
+            LeaderLayer layer, BrokerGroupConnections links, ClusterJoinGate joining, InstantSource clock) {
+        this.layer = layer;
+        this.settings = layer.state().settings();
         this.links = links;
         this.joining = joining;
         this.clock = clock;
@@ -60,7 +60,7 @@ public final class ClusterSettingsSync {
     }
 
     private boolean copies() {
-        return leading.leadership().view().self() && leading.state().features().isOn(Feature.SHARED_SETTINGS);
+        return layer.leadership().view().self() && layer.state().features().isOn(Feature.SHARED_SETTINGS);
     }
 
     private Target next(List<Target> others) {
@@ -108,7 +108,7 @@ public final class ClusterSettingsSync {
                 && !own.get().version().cluster().equals(theirs.version().cluster())) {
             logFailure(address + " has the users and permissions of another cluster: both keep their own");
         } else {
-            leading.proposals()
+            layer.proposals()
                     .propose(
                             theirs,
                             ClusterSettingsApplier.Outcome.class,

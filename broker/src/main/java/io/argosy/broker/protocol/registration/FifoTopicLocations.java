@@ -1,12 +1,15 @@
 package io.argosy.broker.protocol.registration;
 
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.DSYNC;
+import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
+
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -77,13 +80,7 @@ final class FifoTopicLocations {
                 .toList();
         Path next = file.resolveSibling("fifo-topics.next");
         try {
-            Files.write(
-                    next,
-                    lines,
-                    StandardCharsets.UTF_8,
-                    StandardOpenOption.CREATE,
-                    StandardOpenOption.TRUNCATE_EXISTING,
-                    StandardOpenOption.DSYNC);
+            Files.write(next, lines, StandardCharsets.UTF_8, CREATE, TRUNCATE_EXISTING, DSYNC);
             Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
             saveFailed = false;
         } catch (IOException e) {

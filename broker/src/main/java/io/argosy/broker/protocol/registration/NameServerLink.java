@@ -1,5 +1,8 @@
 package io.argosy.broker.protocol.registration;
 
+import static io.argosy.broker.protocol.registration.NameServerState.RegistrationStatus.UNREACHABLE;
+import static java.net.InetSocketAddress.createUnresolved;
+
 import io.argosy.broker.protocol.registration.NameServerState.RegistrationStatus;
 import io.argosy.proto.v1.Delta;
 import io.argosy.proto.v1.GroupFence;
@@ -12,7 +15,6 @@ import io.argosy.wire.auth.PeerProver;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
-import java.net.InetSocketAddress;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Executor;
@@ -59,7 +61,7 @@ final class NameServerLink {
         this.thread = thread;
         this.fullState = fullState;
         this.accepted = accepted;
-        this.state = new NameServerState(address, RegistrationStatus.UNREACHABLE, "not asked yet");
+        this.state = new NameServerState(address, UNREACHABLE, "not asked yet");
     }
 
     /** Returns the registration state. Callable from any thread. */
@@ -91,7 +93,7 @@ final class NameServerLink {
         if (attempt.isPresent()) {
             log.info("no longer registered with name server address={}", address);
             lastLogged = "";
-            state = new NameServerState(address, RegistrationStatus.UNREACHABLE, "nothing is registered");
+            state = new NameServerState(address, UNREACHABLE, "nothing is registered");
             close();
             attempt = Optional.empty();
         }
@@ -102,8 +104,7 @@ final class NameServerLink {
     }
 
     private void connect() {
-        ManagedChannel channel =
-                prover.connect(InetSocketAddress.createUnresolved(address.host(), address.port()), ACK_BYTES_MAX);
+        ManagedChannel channel = prover.connect(createUnresolved(address.host(), address.port()), ACK_BYTES_MAX);
         ConnectionAttempt begun = new ConnectionAttempt(channel);
         attempt = Optional.of(begun);
         var unused = prover.prove(channel)
@@ -175,7 +176,7 @@ final class NameServerLink {
             if (ack.getNotYet()) {
                 if (!lastLogged.equals(ack.getReason())) {
                     lastLogged = ack.getReason();
-                    state = new NameServerState(address, RegistrationStatus.UNREACHABLE, ack.getReason());
+                    state = new NameServerState(address, UNREACHABLE, ack.getReason());
                     log.info("registration is pending address={} reason={}", address, ack.getReason());
                 }
             } else if (!ack.getOk()) {
@@ -195,9 +196,7 @@ final class NameServerLink {
         void broken(Throwable failure) {
             if (current()) {
                 Status status = Status.fromThrowable(failure);
-                reportFailure(
-                        RegistrationStatus.UNREACHABLE,
-                        status.getCode() + " " + Objects.toString(status.getDescription(), ""));
+                reportFailure(UNREACHABLE, status.getCode() + " " + Objects.toString(status.getDescription(), ""));
                 end();
                 attempt = Optional.empty();
             }

@@ -1,6 +1,6 @@
 package io.argosy.broker.protocol.registration;
 
-import io.argosy.broker.state.topic.TopicCatalog;
+import io.argosy.broker.state.topic.TopicCatalog.AutoCreate;
 import io.argosy.server.config.HostPort;
 import java.time.Duration;
 import java.util.List;
@@ -14,11 +14,7 @@ import java.util.List;
  * @param heartbeat the interval between heartbeats and between reconnection attempts; 1 s
  */
 public record RegistrarConfig(
-        int self,
-        long incarnation,
-        TopicCatalog.AutoCreate autoCreate,
-        List<HostPort> nameServers,
-        Duration heartbeat) {
+        int self, long incarnation, AutoCreate autoCreate, List<HostPort> nameServers, Duration heartbeat) {
 
     public RegistrarConfig {
         nameServers = List.copyOf(nameServers);

@@ -30,7 +30,7 @@ public final class TopicAndGroupSettingsSync {
 
     private final SettingsSyncView own;
     private final BooleanSupplier copies;
-    private final CommandProposer proposals;
+    private final CommandProposer proposer;
     private final BrokerGroupConnections links;
     private final InstantSource clock;
 
@@ -48,12 +48,12 @@ public final class TopicAndGroupSettingsSync {
     public TopicAndGroupSettingsSync(
             SettingsSyncView own,
             BooleanSupplier copies,
-            CommandProposer proposals,
+            CommandProposer proposer,
             BrokerGroupConnections links,
             InstantSource clock) {
         this.own = own;
         this.copies = copies;
-        this.proposals = proposals;
+        this.proposer = proposer;
         this.links = links;
         this.clock = clock;
     }
@@ -158,7 +158,7 @@ public final class TopicAndGroupSettingsSync {
             CompletableFuture<Boolean> all = CompletableFuture.completedFuture(complete);
             for (Command copy : news) {
                 CompletableFuture<Boolean> done = new CompletableFuture<>();
-                proposals.propose(copy, outcome -> done.complete(outcome.isDone()));
+                proposer.propose(copy, outcome -> done.complete(outcome.isDone()));
                 all = all.thenCombine(done, Boolean::logicalAnd);
             }
             return all;

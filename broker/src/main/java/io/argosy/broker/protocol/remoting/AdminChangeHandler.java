@@ -3,6 +3,9 @@ package io.argosy.broker.protocol.remoting;
 import static io.argosy.proto.v1.AdminCode.ADMIN_CODE_ALREADY_EXISTS;
 import static io.argosy.proto.v1.AdminCode.ADMIN_CODE_NOT_FOUND;
 import static io.argosy.proto.v1.AdminCode.ADMIN_CODE_OK;
+import static io.argosy.server.remoting.RemotingResponseCode.ERROR;
+import static io.argosy.server.remoting.RemotingResponseCode.ILLEGAL;
+import static io.argosy.server.remoting.RemotingResponseCode.illegal;
 
 import com.google.protobuf.Message;
 import io.argosy.proto.v1.AdminCode;
@@ -20,7 +23,6 @@ import io.argosy.proto.v1.TopicType;
 import io.argosy.server.remoting.GoClientQuirks;
 import io.argosy.server.remoting.RemotingJson;
 import io.argosy.server.remoting.RemotingRequest;
-import io.argosy.server.remoting.RemotingResponseCode;
 import io.argosy.wire.name.ResourceNames;
 import io.grpc.MethodDescriptor;
 import java.time.Duration;
@@ -73,10 +75,9 @@ record AdminChangeHandler(AdminQueryHandler tools, BooleanSupplier leads) {
         long read = request.numberOr("readQueueNums", 0);
         long write = request.numberOr("writeQueueNums", 0);
         if (read != write) {
-            throw RemotingResponseCode.illegal(
-                    "the read queue count (" + read + ") and the write queue count (" + write + ") must be equal:"
-                            + " pass the same number to -r and -w. Queues cannot be removed. To use fewer, move"
-                            + " producers to a new topic; to stop all writes, use -p 4");
+            throw illegal("the read queue count (" + read + ") and the write queue count (" + write + ") must be equal:"
+                    + " pass the same number to -r and -w. Queues cannot be removed. To use fewer, move"
+                    + " producers to a new topic; to stop all writes, use -p 4");
         }
         return (int) read;
     }
@@ -123,8 +124,7 @@ record AdminChangeHandler(AdminQueryHandler tools, BooleanSupplier leads) {
         RemotingJson settings = request.body();
         int retries = (int) settings.number("retryMaxTimes");
         if (settings.text("retryQueueNums").isPresent() && settings.number("retryQueueNums") < 1) {
-            throw RemotingResponseCode.illegal(
-                    "retryQueueNums must be at least 1: to disable retries, set retryMaxTimes to 0 (-r 0)");
+            throw illegal("retryQueueNums must be at least 1: to disable retries, set retryMaxTimes to 0 (-r 0)");
         }
         boolean isPaused = !settings.flag("consumeEnable");
         ConfigureGroupRequest.Builder group = ConfigureGroupRequest.newBuilder()
@@ -236,11 +236,7 @@ record AdminChangeHandler(AdminQueryHandler tools, BooleanSupplier leads) {
             if (how.getCode() == ADMIN_CODE_OK || how.getCode() == also) {
                 request.next(() -> done.accept(answer));
             } else {
-                request.respond(
-                        how.getCode() == AdminCode.ADMIN_CODE_NO_LEADER
-                                ? RemotingResponseCode.ERROR
-                                : RemotingResponseCode.ILLEGAL,
-                        how.getMessage());
+                request.respond(how.getCode() == AdminCode.ADMIN_CODE_NO_LEADER ? ERROR : ILLEGAL, how.getMessage());
             }
         });
     }

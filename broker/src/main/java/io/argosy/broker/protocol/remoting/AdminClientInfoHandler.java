@@ -1,8 +1,9 @@
 package io.argosy.broker.protocol.remoting;
 
+import static io.argosy.proto.v1.AdminGrpc.getListClientsMethod;
+
 import com.google.protobuf.ByteString;
 import io.argosy.proto.v1.AdminCode;
-import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.ClientInfo;
 import io.argosy.proto.v1.GroupFilter;
 import io.argosy.proto.v1.ListClientsRequest;
@@ -12,6 +13,7 @@ import io.argosy.server.remoting.RemotingJson;
 import io.argosy.server.remoting.RemotingRequest;
 import io.argosy.server.remoting.RemotingRequestAuditor;
 import io.argosy.server.remoting.RemotingResponseCode;
+import io.argosy.server.remoting.RemotingResponseCode.RejectedException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -102,18 +104,17 @@ record AdminClientInfoHandler(
             RemotingRequest request, String group, Predicate<ClientInfo> wanted, Consumer<List<ClientInfo>> answer) {
         var query = ListClientsRequest.newBuilder().setGroup(group);
         List<ClientInfo> found = new ArrayList<>();
-        AdminQueryHandler.callPaged(
-                request, AdminGrpc.getListClientsMethod(), query::build, () -> answer.accept(found), page -> {
-                    if (page.getStatus().getCode() != AdminCode.ADMIN_CODE_OK) {
-                        throw new RemotingResponseCode.RejectedException(
-                                RemotingResponseCode.ERROR, page.getStatus().getMessage());
-                    }
-                    page.getClientsList().stream()
-                            .filter(client -> client.getLeftMillis() == 0 && wanted.test(client))
-                            .forEach(found::add);
-                    page.getClientsList().forEach(client -> query.setAfter(client.getClientId()));
-                    return page.getMore();
-                });
+        AdminQueryHandler.callPaged(request, getListClientsMethod(), query::build, () -> answer.accept(found), page -> {
+            if (page.getStatus().getCode() != AdminCode.ADMIN_CODE_OK) {
+                throw new RejectedException(
+                        RemotingResponseCode.ERROR, page.getStatus().getMessage());
+            }
+            page.getClientsList().stream()
+                    .filter(client -> client.getLeftMillis() == 0 && wanted.test(client))
+                    .forEach(found::add);
+            page.getClientsList().forEach(client -> query.setAfter(client.getClientId()));
+            return page.getMore();
+        });
     }
 
     // ---- one consumer ----
@@ -147,7 +148,7 @@ record AdminClientInfoHandler(
         find(request, member -> {
             String user = member.sessions.user();
             if (!keys.mayRead(user, request.full(topic))) {
-                throw new RemotingResponseCode.RejectedException(
+                throw new RejectedException(
                         RemotingResponseCode.NO_PERMISSION,
                         "the consumer's user '" + user + "' lacks the permission to subscribe topic:"
                                 + request.textOr("topic", "(that of the message)"));
@@ -183,9 +184,8 @@ record AdminClientInfoHandler(
         list(request, group, client -> ids.contains(client.getClientId()), living -> {
             String why = "no remoting consumer " + id + " of the group " + group + " is connected here";
             var members = living.stream().flatMap(client -> member(client).stream());
-            answer.accept(members.findFirst()
-                    .orElseThrow(
-                            () -> new RemotingResponseCode.RejectedException(RemotingResponseCode.NOT_ONLINE, why)));
+            answer.accept(
+                    members.findFirst().orElseThrow(() -> new RejectedException(RemotingResponseCode.NOT_ONLINE, why)));
         });
     }
 

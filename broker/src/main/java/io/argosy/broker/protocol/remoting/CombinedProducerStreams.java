@@ -4,7 +4,7 @@ import io.argosy.broker.log.RemotingMessageProperties;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.TelemetryCommand;
 import io.argosy.server.remoting.RemotingProperties;
-import io.argosy.server.session.ClientSessionAuthorizer;
+import io.argosy.server.session.ClientSessionAuthorizer.AccessClaim;
 import io.argosy.server.session.ProducerStreams;
 import io.argosy.server.session.TelemetryStreamHandler.OfferResult;
 import io.argosy.wire.name.Namespaces;
@@ -70,8 +70,7 @@ record CombinedProducerStreams(ProducerStreams grpc, RemotingClientRegistry remo
     }
 
     @Override
-    public OfferResult offer(
-            String producer, String user, TelemetryCommand command, ClientSessionAuthorizer.AccessClaim needs) {
+    public OfferResult offer(String producer, String user, TelemetryCommand command, AccessClaim needs) {
         String topic = needs.writes().get(0);
         String group = groupOf(
                 namespaces.get(),

@@ -120,9 +120,10 @@ record MessageSearchHandler(
     }
 
     /** @param answer receives one message or none, on any thread */
-    void at(RemotingRequest request, String topic, MessageQueuePosition place, Consumer<List<Message>> answer) {
+    void at(RemotingRequest request, String topic, MessageQueuePosition position, Consumer<List<Message>> answer) {
         String full = readable(request, topic);
-        finderOf(request).at(full, place.queueId(), place.offset(), audited(request, topic, answer), request::fail);
+        finderOf(request)
+                .at(full, position.queueId(), position.offset(), audited(request, topic, answer), request::fail);
     }
 
     private void answer(RemotingRequest request, String topic, List<Message> messages) {

@@ -1,11 +1,12 @@
 package io.argosy.broker.protocol.remoting;
 
+import static io.argosy.server.remoting.ClientLanguages.supportsIpv6Hosts;
+
 import com.google.protobuf.ByteString;
 import io.argosy.broker.api.Publisher.MessageResult;
 import io.argosy.broker.leader.remoting.TopicNumbers;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.SystemProperties;
-import io.argosy.server.remoting.ClientLanguages;
 import io.argosy.server.remoting.EndTransactionHandler;
 import io.argosy.server.remoting.RemotingConnection;
 import io.argosy.server.remoting.RemotingRequest;
@@ -71,9 +72,7 @@ record OffsetMessageIds(TopicNumbers topics, StoreHostResolver storeHost) {
     // ---- creating ----
 
     private HostAddress host(RemotingRequest request) {
-        return host(
-                request.connection,
-                ClientLanguages.supportsIpv6Hosts(request.frame.language(), request.frame.version()));
+        return host(request.connection, supportsIpv6Hosts(request.frame.language(), request.frame.version()));
     }
 
     /** Returns the advertised address if the client can use it, and otherwise the local address of its connection. */
@@ -108,8 +107,7 @@ record OffsetMessageIds(TopicNumbers topics, StoreHostResolver storeHost) {
         if (sent.recallHandle().isPresent()) {
             return ofPending(request, RecallHandles.ticket(sent.recallHandle().get()));
         }
-        MessageQueuePosition place =
-                new MessageQueuePosition(RemotingMessageCodec.isRetry(topic), queueId, sent.offset());
+        var place = new MessageQueuePosition(RemotingMessageCodec.isRetry(topic), queueId, sent.offset());
         return new Id(host(request), issuedPosition(sent.topicNumber(), place));
     }
 

@@ -1,5 +1,7 @@
 package io.argosy.broker.protocol.remoting;
 
+import static io.argosy.server.remoting.RemotingResponseCode.MOVED;
+
 import com.google.protobuf.ByteString;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.DeliveredMessage;
@@ -104,10 +106,7 @@ final class PullAndOffsetHandler {
         }
         if (offset < 0) {
             RemotingRequest lookup = request.detached(why -> request.respond(RemotingResponseCode.ERROR, why));
-            offset(
-                    lookup,
-                    groupQueue(request),
-                    stored -> answer(request, RemotingResponseCode.MOVED, Math.max(0, stored)));
+            offset(lookup, groupQueue(request), stored -> answer(request, MOVED, Math.max(0, stored)));
             return;
         }
         if (needsHeartbeat(request)) {
@@ -228,7 +227,7 @@ final class PullAndOffsetHandler {
             boolean trimmed = nearest > request.number("queueOffset");
             answer(request, RemotingResponseCode.FILTERED, trimmed ? nearest : Math.min(nearest, first));
         } else {
-            answer(request, RemotingResponseCode.MOVED, nearest);
+            answer(request, MOVED, nearest);
         }
     }
 
@@ -418,9 +417,10 @@ final class PullAndOffsetHandler {
             RemotingRequest request,
             String group,
             String topic,
-            MessageQueuePosition place,
+            MessageQueuePosition position,
             Consumer<Optional<Message>> answer) {
-        PullRequest pull = lookup(group, new QueueName(topic, place.queueId()), place.offset(), MessageSelector.ALL);
+        PullRequest pull =
+                lookup(group, new QueueName(topic, position.queueId()), position.offset(), MessageSelector.ALL);
         read(request, pull, TIMEOUT, result -> {
             answer.accept(result.messages().stream().findFirst().map(RemotingMessageCodec::parse));
         });

@@ -1,10 +1,11 @@
 package io.argosy.broker.protocol.remoting;
 
+import static io.argosy.server.remoting.RemotingResponseCode.illegal;
+
 import io.argosy.broker.api.ConsumerLocks.LockRequest;
 import io.argosy.broker.api.QueueName;
 import io.argosy.server.remoting.RemotingJson;
 import io.argosy.server.remoting.RemotingRequest;
-import io.argosy.server.remoting.RemotingResponseCode;
 import java.time.Duration;
 import java.util.List;
 
@@ -26,8 +27,7 @@ final class QueueLockHandler {
 
     private static void change(RemotingRequest request, boolean unlock) {
         RemotingJson body = request.body();
-        String group = body.text("consumerGroup")
-                .orElseThrow(() -> RemotingResponseCode.illegal("the consumerGroup is missing"));
+        String group = body.text("consumerGroup").orElseThrow(() -> illegal("the consumerGroup is missing"));
         List<RemotingJson> queues = body.objects("mqSet");
         List<QueueName> names = queues.stream()
                 .map(queue -> new QueueName(queue.text("topic").orElse(""), (int) queue.number("queueId")))

@@ -1,5 +1,7 @@
 package io.argosy.broker.protocol.remoting;
 
+import static io.argosy.server.remoting.RequestCode.QUERY_ASSIGNMENT;
+
 import io.argosy.broker.leader.remoting.TopicNumbers;
 import io.argosy.server.remoting.ClientState;
 import io.argosy.server.remoting.RemotingAccessControl;
@@ -56,28 +58,31 @@ public final class RemotingHandlers {
 
     /** @param api returns the broker API for a request */
     public RemotingHandlers(
-            RemotingDispatcher.Dependencies server, Dependencies parts, Function<RemotingRequest, BrokerApi> api) {
+            RemotingDispatcher.Dependencies server,
+            Dependencies dependencies,
+            Function<RemotingRequest, BrokerApi> api) {
         RouteSource routes = server.routes();
         RemotingAccessControl keys = server.keys();
         InstantSource clock = server.clock();
         BooleanSupplier leads = () ->
-                routes.ownGroups().stream().anyMatch(group -> group.leader().equals(Optional.of(parts.self)));
+                routes.ownGroups().stream().anyMatch(group -> group.leader().equals(Optional.of(dependencies.self)));
         OffsetMessageIds ids = new OffsetMessageIds(
-                parts.topicNumbers,
-                new StoreHostResolver(new CachingRouteSource(routes, clock), parts.resolver, clock));
-        clients = new RemotingClientRegistry(parts.openTransactions, keys, ids);
+                dependencies.topicNumbers,
+                new StoreHostResolver(new CachingRouteSource(routes, clock), dependencies.resolver, clock));
+        clients = new RemotingClientRegistry(dependencies.openTransactions, keys, ids);
         namespaces = server.namespaces();
         SenderIdAllocator senders = new SenderIdAllocator(UUID.randomUUID().getMostSignificantBits());
         SendBackHandler retries = new SendBackHandler(ids, clock, senders::fresh);
-        RemotingSendHandler sending = new RemotingSendHandler(routes, ids, senders, retries, parts.gate, clock);
-        ReplyHandler replies = new ReplyHandler(clients, parts.gate, clock);
-        PullAndOffsetHandler pulling = new PullAndOffsetHandler(parts.self, routes, ids, parts.ends, clock);
+        RemotingSendHandler sending = new RemotingSendHandler(routes, ids, senders, retries, dependencies.gate, clock);
+        ReplyHandler replies = new ReplyHandler(clients, dependencies.gate, clock);
+        PullAndOffsetHandler pulling =
+                new PullAndOffsetHandler(dependencies.self, routes, ids, dependencies.ends, clock);
         RemotingRequestAuditor audit = new RemotingRequestAuditor(keys.audit());
-        MessageSearchHandler searches = new MessageSearchHandler(parts.finder, ids, leads, keys, audit, clock);
-        AdminQueryHandler tools = new AdminQueryHandler(routes, parts.attempts, clock);
-        AdminStatisticsHandler figures = new AdminStatisticsHandler(tools, leads, clock);
-        AdminClientInfoHandler seen = new AdminClientInfoHandler(clients, tools, searches, keys, audit);
-        AdminChangeHandler changes = new AdminChangeHandler(tools, leads);
+        MessageSearchHandler searches = new MessageSearchHandler(dependencies.finder, ids, leads, keys, audit, clock);
+        AdminQueryHandler queries = new AdminQueryHandler(routes, dependencies.attempts, clock);
+        AdminStatisticsHandler figures = new AdminStatisticsHandler(queries, leads, clock);
+        AdminClientInfoHandler seen = new AdminClientInfoHandler(clients, queries, searches, keys, audit);
+        AdminChangeHandler changes = new AdminChangeHandler(queries, leads);
 
         Map<RequestCode, Consumer<RemotingRequest>> handlers = new EnumMap<>(RequestCode.class);
         handlers.put(RequestCode.SEND, sending::send);
@@ -92,9 +97,7 @@ public final class RemotingHandlers {
                 RequestCode.UNREGISTER,
                 request -> RemotingClientSessions.of(request).unregister(request));
         handlers.put(RequestCode.LIST_CONSUMER_IDS, RemotingClientSessions::members);
-        handlers.put(
-                RequestCode.QUERY_ASSIGNMENT,
-                new QueueAssignmentHandler(new RemotingRouteHandler(routes, keys))::query);
+        handlers.put(QUERY_ASSIGNMENT, new QueueAssignmentHandler(new RemotingRouteHandler(routes, keys))::query);
         handlers.put(RequestCode.LOCK_QUEUES, QueueLockHandler::lock);
         handlers.put(RequestCode.UNLOCK_QUEUES, QueueLockHandler::unlock);
         handlers.put(RequestCode.CHECK_FILTER, pulling::checkFilter);
@@ -108,14 +111,14 @@ public final class RemotingHandlers {
         handlers.put(RequestCode.GET_OLDEST_STORE_TIME, pulling::oldestTime);
         handlers.put(RequestCode.SEARCH_MESSAGES, searches::search);
         handlers.put(RequestCode.GET_MESSAGE_BY_OFFSET_ID, searches::byOffsetId);
-        handlers.put(RequestCode.LIST_TOPICS, tools::topics);
-        handlers.put(RequestCode.LIST_TOPIC_CONFIGS, tools::topicSettings);
-        handlers.put(RequestCode.GET_TOPIC_CONFIG, tools::settingsOfTopic);
-        handlers.put(RequestCode.LIST_GROUP_CONFIGS, tools::groupSettings);
-        handlers.put(RequestCode.GET_GROUP_CONFIG, tools::settingsOfGroup);
-        handlers.put(RequestCode.GET_TOPIC_OFFSETS, tools::topicState);
-        handlers.put(RequestCode.LIST_GROUPS_OF_TOPIC, tools::groupsOfTopic);
-        handlers.put(RequestCode.LIST_TOPICS_OF_GROUP, tools::topicsOfGroup);
+        handlers.put(RequestCode.LIST_TOPICS, queries::topics);
+        handlers.put(RequestCode.LIST_TOPIC_CONFIGS, queries::topicSettings);
+        handlers.put(RequestCode.GET_TOPIC_CONFIG, queries::settingsOfTopic);
+        handlers.put(RequestCode.LIST_GROUP_CONFIGS, queries::groupSettings);
+        handlers.put(RequestCode.GET_GROUP_CONFIG, queries::settingsOfGroup);
+        handlers.put(RequestCode.GET_TOPIC_OFFSETS, queries::topicState);
+        handlers.put(RequestCode.LIST_GROUPS_OF_TOPIC, queries::groupsOfTopic);
+        handlers.put(RequestCode.LIST_TOPICS_OF_GROUP, queries::topicsOfGroup);
         handlers.put(RequestCode.GET_BROKER_CONFIG, figures::configuration);
         handlers.put(RequestCode.GET_BROKER_STATISTICS, figures::replica);
         handlers.put(RequestCode.GET_GROUP_OFFSETS, figures::progress);
@@ -130,10 +133,10 @@ public final class RemotingHandlers {
         handlers.put(RequestCode.DELETE_GROUP, changes::deleteGroup);
         handlers.put(RequestCode.RESET_OFFSETS, changes::seek);
 
-        Function<RemotingConnection, ClientState> states =
-                connection -> new RemotingClientSessions(connection, api, parts.self, routes, clients, tools, clock);
+        Function<RemotingConnection, ClientState> states = connection ->
+                new RemotingClientSessions(connection, api, dependencies.self, routes, clients, queries, clock);
         var broker = new RemotingDispatcher.BrokerExtension(
-                parts.brokerGroup, handlers, states, parts.operators, parts.closed);
+                dependencies.brokerGroup, handlers, states, dependencies.operators, dependencies.closed);
         protocol = new RemotingDispatcher(server, Optional.of(broker));
     }
 

@@ -1,5 +1,10 @@
 package io.argosy.broker.protocol.remoting;
 
+import static io.argosy.broker.protocol.remoting.RemotingApiCall.responseCode;
+import static io.argosy.broker.protocol.remoting.ReplyHandler.withBrokerGroup;
+import static io.argosy.server.remoting.RemotingResponseCode.ERROR;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
 import com.google.protobuf.ByteString;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.ErrorCode;
@@ -8,7 +13,6 @@ import io.argosy.broker.api.Publisher.SendRequest;
 import io.argosy.server.listener.DecompressionRateLimiter;
 import io.argosy.server.remoting.RemotingProperties;
 import io.argosy.server.remoting.RemotingRequest;
-import io.argosy.server.remoting.RemotingResponseCode;
 import io.argosy.server.remoting.RequestCode;
 import io.argosy.wire.route.RouteSource;
 import java.time.Duration;
@@ -18,7 +22,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
@@ -52,8 +55,7 @@ final class RemotingSendHandler {
             InstantSource clock) {
         this.gate = gate;
         this.replyAddresses = new ReplyAddressSigner(gate::replyKeys, gate::signsReplyAddresses);
-        this.unpacker =
-                new SendUnpacker(new DecompressionRateLimiter(() -> TimeUnit.MILLISECONDS.toNanos(clock.millis())));
+        this.unpacker = new SendUnpacker(new DecompressionRateLimiter(() -> MILLISECONDS.toNanos(clock.millis())));
         this.ids = ids;
         this.senders = senders;
         this.retries = retries;
@@ -96,10 +98,7 @@ final class RemotingSendHandler {
         SendRequestBuilder messages = new SendRequestBuilder();
         Consumer<RemotingMessageCodec.SentMessage> convert = each -> {
             var message = RemotingMessageCodec.store(each, ordered, nowMillis);
-            messages.add(
-                    gate.signsReplyAddresses()
-                            ? ReplyHandler.withBrokerGroup(message, each.properties(), routes)
-                            : message);
+            messages.add(gate.signsReplyAddresses() ? withBrokerGroup(message, each.properties(), routes) : message);
         };
         if (batch) {
             unpacker.split(request, sent, convert);
@@ -138,11 +137,7 @@ final class RemotingSendHandler {
             if (result.error().isPresent()) {
                 BrokerError error = result.error().get();
                 // NOT_FOUND means that the queue does not exist. After ERROR, a producer retries on another queue.
-                request.respond(
-                        error.code() == ErrorCode.NOT_FOUND
-                                ? RemotingResponseCode.ERROR
-                                : RemotingApiCall.responseCode(error),
-                        error.text());
+                request.respond(error.code() == ErrorCode.NOT_FOUND ? ERROR : responseCode(error), error.text());
                 return;
             }
         }

@@ -1,5 +1,8 @@
 package io.argosy.broker.protocol.remoting;
 
+import static io.argosy.server.remoting.RemotingResponseCode.ERROR;
+import static io.argosy.server.remoting.ReplyTopicRouting.GROUP_PREFIX;
+
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.log.RemotingMessageProperties;
 import io.argosy.proto.v1.ClassicPart;
@@ -46,8 +49,7 @@ final class ReplyHandler {
         RemotingConnection asker = Optional.ofNullable(clients.byName.get(to))
                 .map(client -> client.connection)
                 .orElseThrow(() -> new RemotingResponseCode.RejectedException(
-                        RemotingResponseCode.ERROR,
-                        "the requesting client " + to.name() + " is not connected to this replica"));
+                        ERROR, "the requesting client " + to.name() + " is not connected to this replica"));
         if (!asker.isWritable()) {
             throw new RemotingResponseCode.RejectedException(
                     RemotingResponseCode.BUSY,
@@ -68,9 +70,7 @@ final class ReplyHandler {
             if (answer.code() == RemotingResponseCode.SUCCESS) {
                 request.done(Map.of("msgId", "0", "queueId", fields.getOrDefault("queueId", "0"), "queueOffset", "0"));
             } else {
-                request.respond(
-                        RemotingResponseCode.ERROR,
-                        "the requesting client did not accept the reply: " + answer.remark());
+                request.respond(ERROR, "the requesting client did not accept the reply: " + answer.remark());
             }
         });
     }
@@ -86,9 +86,9 @@ final class ReplyHandler {
             return message;
         }
         String sent = properties.getOrDefault(RemotingProperties.CLUSTER, "");
-        String cluster = sent.startsWith(ReplyTopicRouting.GROUP_PREFIX)
+        String cluster = sent.startsWith(GROUP_PREFIX)
                 ? sent
-                : ReplyTopicRouting.GROUP_PREFIX + routes.ownGroups().get(0).name();
+                : GROUP_PREFIX + routes.ownGroups().get(0).name();
         ClassicPart.Builder part = RemotingMessageProperties.of(message).toBuilder();
         part.addPropertiesBuilder().setName(RemotingProperties.CLUSTER).setValue(cluster);
         return RemotingMessageProperties.set(message.toBuilder(), part.build()).build();

@@ -1,8 +1,9 @@
 package io.argosy.broker.protocol.remoting;
 
+import static io.argosy.server.remoting.RemotingResponseCode.illegal;
+
 import io.argosy.proto.v1.ConfigureGroupRequest.Delays;
 import io.argosy.server.remoting.RemotingJson;
-import io.argosy.server.remoting.RemotingResponseCode;
 import java.util.List;
 import java.util.Optional;
 
@@ -27,7 +28,7 @@ final class RetryPolicyParser {
         if (policy.members().get("next") instanceof List<?> values) {
             for (Object value : values) {
                 if (!(value instanceof Number millis)) {
-                    throw RemotingResponseCode.illegal("each retry delay must be a number of milliseconds");
+                    throw illegal("each retry delay must be a number of milliseconds");
                 }
                 delays.addMillis(millis.longValue());
             }
@@ -40,8 +41,7 @@ final class RetryPolicyParser {
         long maxMillis = policy.number("max");
         long multiplier = policy.number("multiplier");
         if (initialMillis < 1 || maxMillis < 1 || multiplier < 1) {
-            throw RemotingResponseCode.illegal(
-                    "an exponential retry policy needs positive values for initial, max and multiplier");
+            throw illegal("an exponential retry policy needs positive values for initial, max and multiplier");
         }
         Delays.Builder delays = Delays.newBuilder();
         for (int retry = 0; retry < DELAYS_MAX; retry++) {

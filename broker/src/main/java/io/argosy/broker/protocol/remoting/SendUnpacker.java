@@ -3,11 +3,13 @@ package io.argosy.broker.protocol.remoting;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
+import io.argosy.broker.protocol.remoting.RemotingMessageCodec.SentMessage;
 import io.argosy.server.listener.ClientListenerFactory;
 import io.argosy.server.listener.DecompressionRateLimiter;
 import io.argosy.server.remoting.RemotingProperties;
 import io.argosy.server.remoting.RemotingRequest;
 import io.argosy.server.remoting.RemotingResponseCode;
+import io.argosy.server.remoting.RemotingResponseCode.RejectedException;
 import java.io.IOException;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
@@ -52,8 +54,7 @@ record SendUnpacker(DecompressionRateLimiter expansions) {
                     "the uncompressed body is larger than " + ClientListenerFactory.BODY_BYTES_MAX + " bytes");
         }
         if (body.size() > bytesMax) {
-            throw new RemotingResponseCode.RejectedException(
-                    RemotingResponseCode.BUSY, DecompressionRateLimiter.EXCEEDED);
+            throw new RejectedException(RemotingResponseCode.BUSY, DecompressionRateLimiter.EXCEEDED);
         }
         return body;
     }
@@ -64,15 +65,11 @@ record SendUnpacker(DecompressionRateLimiter expansions) {
      *
      * @throws RemotingResponseCode.RejectedException if the batch is malformed or has too many messages, or the sender has exceeded its limit
      */
-    void split(
-            RemotingRequest request,
-            RemotingMessageCodec.SentMessage batch,
-            Consumer<RemotingMessageCodec.SentMessage> messages) {
+    void split(RemotingRequest request, SentMessage batch, Consumer<SentMessage> messages) {
         int count = count(batch.body().asReadOnlyByteBuffer());
         long costBytes = (long) count * MESSAGE_COST_BYTES;
         if (costBytes > allowedBytes(request)) {
-            throw new RemotingResponseCode.RejectedException(
-                    RemotingResponseCode.BUSY, DecompressionRateLimiter.EXCEEDED);
+            throw new RejectedException(RemotingResponseCode.BUSY, DecompressionRateLimiter.EXCEEDED);
         }
         charge(request, costBytes);
         ByteBuffer in = batch.body().asReadOnlyByteBuffer();
@@ -82,7 +79,7 @@ record SendUnpacker(DecompressionRateLimiter expansions) {
             ByteString body = ByteString.copyFrom(in, in.getInt());
             byte[] properties = new byte[in.getShort()];
             in.get(properties);
-            messages.accept(new RemotingMessageCodec.SentMessage(
+            messages.accept(new SentMessage(
                     batch.topic(),
                     batch.queueId(),
                     0,

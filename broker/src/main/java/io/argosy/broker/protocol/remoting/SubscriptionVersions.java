@@ -1,12 +1,13 @@
 package io.argosy.broker.protocol.remoting;
 
+import static io.argosy.server.remoting.RemotingResponseCode.SUCCESS;
+
 import com.google.protobuf.ByteString;
 import io.argosy.broker.api.MessageSelector;
 import io.argosy.server.remoting.RemotingConnection;
 import io.argosy.server.remoting.RemotingFrame;
 import io.argosy.server.remoting.RemotingJson;
 import io.argosy.server.remoting.RemotingRequest;
-import io.argosy.server.remoting.RemotingResponseCode;
 import io.argosy.server.remoting.RequestCode;
 import java.util.HashMap;
 import java.util.List;
@@ -72,8 +73,7 @@ final class SubscriptionVersions {
 
     /** Returns the subscriptions in a response. If it is invalid, pulls are rejected until the next heartbeat. */
     private static List<RemotingJson> subscriptionsIn(RemotingFrame response) {
-        if (response.code() != RemotingResponseCode.SUCCESS
-                || response.body().size() > RemotingRequest.TEXT_BYTES_MAX) {
+        if (response.code() != SUCCESS || response.body().size() > RemotingRequest.TEXT_BYTES_MAX) {
             return List.of();
         }
         try {

@@ -1,5 +1,7 @@
 package io.argosy.broker.protocol.remoting;
 
+import static io.argosy.broker.protocol.remoting.ResponseDecompressor.inflateOne;
+
 import com.google.protobuf.ByteString;
 import io.argosy.broker.api.RecallHandle;
 import io.argosy.broker.log.RemotingMessageProperties;
@@ -49,12 +51,7 @@ final class TransactionCheckSender {
             // Decompress the body, because a gRPC client may have sent the message compressed under this producer
             // group's name.
             ByteString body = RemotingMessageCodec.read(
-                    ResponseDecompressor.inflateOne(message),
-                    topic,
-                    properties,
-                    RemotingMessageCodec.HALF,
-                    own,
-                    offsetId);
+                    inflateOne(message), topic, properties, RemotingMessageCodec.HALF, own, offsetId);
             producer.sendOneWay(CHECK, fields, body);
         });
     }

@@ -68,7 +68,7 @@ public final class BrokerClientServer implements AutoCloseable {
     private final TelemetryStreamHandler telemetry;
     private final TransactionCheckDispatcher statusChecks;
     private final Map<ReplicaId, RelayConnection> links = new ConcurrentHashMap<>();
-    private final Dependencies parts;
+    private final Dependencies dependencies;
 
     /**
      * The dependencies of the server.
@@ -111,62 +111,62 @@ public final class BrokerClientServer implements AutoCloseable {
         }
     }
 
-    public BrokerClientServer(Dependencies parts) {
-        this.parts = parts;
-        MonotonicScheduler timers = parts.timers();
+    public BrokerClientServer(Dependencies dependencies) {
+        this.dependencies = dependencies;
+        MonotonicScheduler timers = dependencies.timers();
         DelayedActionScheduler later = (delay, action) -> timers.schedule(delay.toNanos(), action);
-        ClientRejectionCache refused =
-                new ClientRejectionCache(new ClientRejectionNotifier(this::connected, this::link, timers), later);
-        ClientIdLimiter newClients = new ClientIdLimiter(parts.clients());
+        var refused = new ClientRejectionCache(new ClientRejectionNotifier(this::connected, this::link, timers), later);
+        ClientIdLimiter newClients = new ClientIdLimiter(dependencies.clients());
         telemetry = new TelemetryStreamHandler(
-                parts.settings(),
-                parts.clients(),
-                new BrokerSessionAuthorizer(parts.rights(), parts.quotas(), newClients),
-                parts.namespaces(),
+                dependencies.settings(),
+                dependencies.clients(),
+                new BrokerSessionAuthorizer(dependencies.rights(), dependencies.quotas(), newClients),
+                dependencies.namespaces(),
                 refused,
                 later);
-        RouteAndHeartbeatHandler localCalls = new RouteAndHeartbeatHandler(new RouteEncoder(parts.routes()), telemetry);
-        router = new ClientCallRouter(parts, localCalls, newClients, this::link);
-        reports = new ClientLivenessReporter(parts, this::link, this::connected);
-        onward = new BrokerGroupForwarder(parts.tls(), timers::nanoTime);
-        passed = new ForwardedProducerTracker(parts.clock());
-        ClientGrpcServiceFactory calls =
-                new ClientGrpcServiceFactory(this::admit, parts.namespaces(), parts.clock(), timers::nanoTime);
+        RouteAndHeartbeatHandler localCalls =
+                new RouteAndHeartbeatHandler(new RouteEncoder(dependencies.routes()), telemetry);
+        router = new ClientCallRouter(dependencies, localCalls, newClients, this::link);
+        reports = new ClientLivenessReporter(dependencies, this::link, this::connected);
+        onward = new BrokerGroupForwarder(dependencies.tls(), timers::nanoTime);
+        passed = new ForwardedProducerTracker(dependencies.clock());
+        ClientGrpcServiceFactory calls = new ClientGrpcServiceFactory(
+                this::admit, dependencies.namespaces(), dependencies.clock(), timers::nanoTime);
         ServerServiceDefinition messaging = calls.messagingService(
-                new RelayedTransactionVerifier(new CrossGroupCallRouter(parts.routes(), onward, passed, router)),
+                new RelayedTransactionVerifier(new CrossGroupCallRouter(dependencies.routes(), onward, passed, router)),
                 telemetry);
         ServerServiceDefinition own = calls.service(new CallsGrpc.CallsImplBase() {}, router);
 
         RemotingDispatcher.Dependencies server = new RemotingDispatcher.Dependencies(
                 List.of(messaging, own, calls.service(new ClassicGrpc.ClassicImplBase() {}, router)),
-                parts.routes(),
-                parts.namespaces(),
-                parts.rights(),
-                parts.clock());
+                dependencies.routes(),
+                dependencies.namespaces(),
+                dependencies.rights(),
+                dependencies.clock());
         Optional<RemotingHandlers> classic =
-                parts.remoting().map(broker -> new RemotingHandlers(server, broker, ForwardingBrokerApi::new));
+                dependencies.remoting().map(broker -> new RemotingHandlers(server, broker, ForwardingBrokerApi::new));
         statusChecks = new TransactionCheckDispatcher(
                 classic.map(remoting -> remoting.producers(telemetry)).orElse(telemetry), timers);
-        relayService = new RelayService(parts, refused, statusChecks);
-        askedProducers = new TransactionCheckPoller(parts.leadership(), statusChecks, this::link, timers);
+        relayService = new RelayService(dependencies, refused, statusChecks);
+        askedProducers = new TransactionCheckPoller(dependencies.leadership(), statusChecks, this::link, timers);
         listener = new ClientPortController(
-                parts.listen(),
+                dependencies.listen(),
                 address -> server(address, classic.map(RemotingHandlers::protocol), List.of(messaging, own)),
-                parts.leadership(),
-                parts.catchUp(),
-                parts.othersMayLead(),
+                dependencies.leadership(),
+                dependencies.catchUp(),
+                dependencies.othersMayLead(),
                 () -> {
                     router.portClosed();
                     telemetry.completeAll();
-                    parts.moreServices().forEach(StreamService::endStreams);
+                    dependencies.moreServices().forEach(StreamService::endStreams);
                 },
                 timers);
     }
 
     private HeaderAuthResult admit(ClientRpcMethod method, ClientHeaders headers) {
-        ClientAuthorizer rights = parts.rights();
+        ClientAuthorizer rights = dependencies.rights();
         AuthenticationResult identity =
-                parts.remoting().isPresent() && RelayedTransactionVerifier.isRelayed(method, headers)
+                dependencies.remoting().isPresent() && RelayedTransactionVerifier.isRelayed(method, headers)
                         ? rights.identifyRelayed(headers)
                         : rights.identify(headers);
         Optional<Status> rejection = rights.identityError(identity).map(why -> ErrorStatuses.of(why));
@@ -175,12 +175,14 @@ public final class BrokerClientServer implements AutoCloseable {
 
     private Server server(
             InetSocketAddress address, Optional<NonGrpcProtocol> classic, List<ServerServiceDefinition> calls) {
-        StreamAdmissionInterceptor guard = new StreamAdmissionInterceptor(parts.rights());
-        NettyServerBuilder builder = ClientListenerFactory.builder(address, parts.tls(), parts.clientLimits(), classic)
-                .intercept(new ArrivalTimeInterceptor(parts.clock()))
+        StreamAdmissionInterceptor guard = new StreamAdmissionInterceptor(dependencies.rights());
+        NettyServerBuilder builder = ClientListenerFactory.builder(
+                        address, dependencies.tls(), dependencies.clientLimits(), classic)
+                .intercept(new ArrivalTimeInterceptor(dependencies.clock()))
                 .addServices(calls)
-                .addService(ClientListenerFactory.withSmallRequests(new DescribeClusterService(parts.routes())));
-        parts.moreServices()
+                .addService(ClientListenerFactory.withSmallRequests(new DescribeClusterService(dependencies.routes())));
+        dependencies
+                .moreServices()
                 .forEach(service -> builder.addService(
                         ServerInterceptors.intercept(ProtobufFieldLimit.applyTo(service.definition()), guard)));
         return builder.build();
@@ -188,11 +190,11 @@ public final class BrokerClientServer implements AutoCloseable {
 
     /** Returns the replicas that the route table reports as connected and whose peer address is known. */
     private List<ReplicaId> connected() {
-        return parts.routes.ownGroups().stream()
+        return dependencies.routes.ownGroups().stream()
                 .flatMap(group -> group.replicas().stream())
                 .filter(RouteSource.Replica::connected)
                 .map(replica -> new ReplicaId(replica.id()))
-                .filter(id -> parts.peers.apply(id).isPresent())
+                .filter(id -> dependencies.peers.apply(id).isPresent())
                 .toList();
     }
 
@@ -206,9 +208,11 @@ public final class BrokerClientServer implements AutoCloseable {
 
     /** Creates the link to a replica. The channel connects lazily, on its first call. */
     private RelayConnection connect(ReplicaId id) {
-        InetSocketAddress address =
-                parts.peers.apply(id).orElseThrow(() -> new IllegalStateException("no peer address for replica " + id));
-        return new RelayConnection(parts.prover.connect(address, RELAY_FRAME_BYTES_MAX), parts.prover);
+        InetSocketAddress address = dependencies
+                .peers
+                .apply(id)
+                .orElseThrow(() -> new IllegalStateException("no peer address for replica " + id));
+        return new RelayConnection(dependencies.prover.connect(address, RELAY_FRAME_BYTES_MAX), dependencies.prover);
     }
 
     /**

@@ -4,6 +4,7 @@ import io.argosy.broker.leader.core.Leadership;
 import io.argosy.broker.leader.core.Leadership.View;
 import io.argosy.broker.leader.core.MonotonicScheduler;
 import io.argosy.broker.leader.session.ClientRegistry;
+import io.argosy.broker.protocol.rocketmq.BrokerClientServer.Dependencies;
 import io.argosy.proto.v1.ClientReport;
 import io.argosy.proto.v1.ClientReportAck;
 import io.argosy.raft.ReplicaId;
@@ -41,12 +42,10 @@ final class ClientLivenessReporter {
     private boolean led;
 
     ClientLivenessReporter(
-            BrokerClientServer.Dependencies parts,
-            Function<ReplicaId, RelayConnection> links,
-            Supplier<List<ReplicaId>> replicas) {
-        this.leadership = parts.leadership();
-        this.clients = parts.clients();
-        this.timers = parts.timers();
+            Dependencies dependencies, Function<ReplicaId, RelayConnection> links, Supplier<List<ReplicaId>> replicas) {
+        this.leadership = dependencies.leadership();
+        this.clients = dependencies.clients();
+        this.timers = dependencies.timers();
         this.links = links;
         this.replicas = replicas;
     }

@@ -1,5 +1,7 @@
 package io.argosy.broker.protocol.rocketmq;
 
+import static io.argosy.broker.protocol.rocketmq.LeaderMethod.NoLeaderResponse.NO_MESSAGE;
+
 import io.argosy.broker.leader.LeaderLayer;
 import io.argosy.broker.protocol.rocketmq.LeaderMethod.MessageFlow;
 import io.argosy.broker.protocol.rocketmq.LeaderMethod.NoLeaderResponse;
@@ -12,24 +14,20 @@ final class ConsumerRpcMethods {
 
     private ConsumerRpcMethods() {}
 
-    static void register(LeaderMethodTable calls, LeaderLayer leading) {
-        DeliveryEncoder encoder = new DeliveryEncoder(leading.group());
-        LeaseHandlers leases = new LeaseHandlers(leading.leases(), encoder, leading.clock());
-        calls.row(
-                MessagingServiceGrpc.getReceiveMessageMethod(),
-                leases::receive,
-                MessageFlow.OUT,
-                NoLeaderResponse.NO_MESSAGE);
+    static void register(LeaderMethodTable calls, LeaderLayer layer) {
+        DeliveryEncoder encoder = new DeliveryEncoder(layer.group());
+        LeaseHandlers leases = new LeaseHandlers(layer.leases(), encoder, layer.clock());
+        calls.row(MessagingServiceGrpc.getReceiveMessageMethod(), leases::receive, MessageFlow.OUT, NO_MESSAGE);
         calls.row(MessagingServiceGrpc.getAckMessageMethod(), leases::ack);
         calls.row(CallsGrpc.getRenewLeasesMethod(), leases::renew);
         calls.row(MessagingServiceGrpc.getChangeInvisibleDurationMethod(), leases::changeInvisibleDuration);
         calls.row(MessagingServiceGrpc.getForwardMessageToDeadLetterQueueMethod(), leases::deadLetter);
 
-        PullHandlers pulls = new PullHandlers(leading.reads(), leading.offsets(), encoder);
+        PullHandlers pulls = new PullHandlers(layer.reads(), layer.offsets(), encoder);
         calls.row(MessagingServiceGrpc.getPullMessageMethod(), pulls::pull, MessageFlow.OUT, NoLeaderResponse.REPEAT);
         calls.row(MessagingServiceGrpc.getUpdateOffsetMethod(), pulls::updateOffset);
         calls.row(MessagingServiceGrpc.getGetOffsetMethod(), pulls::getOffset);
         calls.row(MessagingServiceGrpc.getQueryOffsetMethod(), pulls::queryOffset);
-        calls.row(CallsGrpc.getShareQueuesMethod(), new AssignmentHandler(leading.assignments()));
+        calls.row(CallsGrpc.getShareQueuesMethod(), new AssignmentHandler(layer.assignments()));
     }
 }

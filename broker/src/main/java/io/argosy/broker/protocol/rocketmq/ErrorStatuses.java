@@ -1,5 +1,7 @@
 package io.argosy.broker.protocol.rocketmq;
 
+import static io.argosy.server.remoting.RemotingResponseCode.ERROR;
+
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.ErrorCode;
 import io.argosy.proto.v2.Code;
@@ -37,9 +39,7 @@ public final class ErrorStatuses {
             return Optional.empty();
         }
 
-        ErrorCode general = RemotingResponseCode.of(status) == RemotingResponseCode.ERROR
-                ? ErrorCode.INTERNAL_ERROR
-                : ErrorCode.BAD_REQUEST;
+        ErrorCode general = RemotingResponseCode.of(status) == ERROR ? ErrorCode.INTERNAL_ERROR : ErrorCode.BAD_REQUEST;
         return Optional.of(new BrokerError(BY_CODE.getOrDefault(status.getCode(), general), status.getMessage()));
     }
 }

@@ -1,6 +1,9 @@
 package io.argosy.broker.protocol.rocketmq;
 
+import static io.argosy.proto.v2.MessagingServiceGrpc.getPullMessageMethod;
+import static io.argosy.proto.v2.MessagingServiceGrpc.getQueryOffsetMethod;
 import static io.argosy.server.remoting.RemotingRequest.resource;
+import static io.argosy.wire.protocol.ProtoTimes.toProto;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
@@ -52,7 +55,6 @@ import io.argosy.proto.v2.Status;
 import io.argosy.proto.v2.SystemProperties;
 import io.argosy.proto.v2.UpdateOffsetRequest;
 import io.argosy.server.remoting.RemotingRequest;
-import io.argosy.wire.protocol.ProtoTimes;
 import io.argosy.wire.protocol.Statuses;
 import io.grpc.MethodDescriptor;
 import java.io.IOException;
@@ -131,19 +133,14 @@ public record ForwardingBrokerApi(RemotingRequest origin) implements BrokerApi {
         pull.getFilterExpressionBuilder()
                 .setType(request.selector().sql() ? FilterType.SQL : FilterType.TAG)
                 .setExpression(request.selector().text());
-        pull.setLongPollingTimeout(ProtoTimes.toProto(request.waitMax()));
-        origin.callStreaming(
-                MessagingServiceGrpc.getPullMessageMethod(),
-                context.clientId(),
-                pull.build(),
-                timeout(context),
-                responses -> {
-                    try {
-                        completion.complete(pulled(request, responses));
-                    } catch (IOException e) {
-                        throw new IllegalStateException("the leader's response to a pull cannot be parsed", e);
-                    }
-                });
+        pull.setLongPollingTimeout(toProto(request.waitMax()));
+        origin.callStreaming(getPullMessageMethod(), context.clientId(), pull.build(), timeout(context), responses -> {
+            try {
+                completion.complete(pulled(request, responses));
+            } catch (IOException e) {
+                throw new IllegalStateException("the leader's response to a pull cannot be parsed", e);
+            }
+        });
     }
 
     /** Each response has one field: the status, a message or the next offset. Messages are neither parsed nor copied. */
@@ -221,14 +218,8 @@ public record ForwardingBrokerApi(RemotingRequest origin) implements BrokerApi {
         QueryOffsetRequest.Builder find = QueryOffsetRequest.newBuilder()
                 .setMessageQueue(queue(query.queue()))
                 .setQueryOffsetPolicy(QueryOffsetPolicy.valueOf(query.position().name()));
-        query.timestampMillis()
-                .ifPresent(millis -> find.setTimestamp(ProtoTimes.toProto(Instant.ofEpochMilli(millis))));
-        call(
-                context,
-                MessagingServiceGrpc.getQueryOffsetMethod(),
-                find.build(),
-                completion,
-                reply -> reply.getOffset());
+        query.timestampMillis().ifPresent(millis -> find.setTimestamp(toProto(Instant.ofEpochMilli(millis))));
+        call(context, getQueryOffsetMethod(), find.build(), completion, reply -> reply.getOffset());
     }
 
     @Override

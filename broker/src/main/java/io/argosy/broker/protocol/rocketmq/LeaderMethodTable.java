@@ -23,11 +23,11 @@ public final class LeaderMethodTable {
     private LeaderMethodTable() {}
 
     /** Returns the rows by bare method name. */
-    public static Map<String, LeaderMethod> of(LeaderLayer leading) {
+    public static Map<String, LeaderMethod> of(LeaderLayer layer) {
         LeaderMethodTable calls = new LeaderMethodTable();
-        ProducerRpcMethods.register(calls, leading);
-        ConsumerRpcMethods.register(calls, leading);
-        RemotingRpcMethods.register(calls, leading);
+        ProducerRpcMethods.register(calls, layer);
+        ConsumerRpcMethods.register(calls, layer);
+        RemotingRpcMethods.register(calls, layer);
         return Map.copyOf(calls.rows);
     }
 

@@ -1,5 +1,7 @@
 package io.argosy.broker.protocol.rocketmq;
 
+import static io.argosy.wire.protocol.LargeReceivePolicy.MESSAGES_MAX;
+
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Timestamp;
 import io.argosy.broker.api.CallContext;
@@ -45,9 +47,7 @@ public record LeaseHandlers(MessageLeases leases, DeliveryEncoder encoder, Insta
             ReceiveMessageResponse.newBuilder().setStatus(Statuses.OK).build().toByteString();
 
     public void receive(CallContext context, ReceiveMessageRequest request, ResponseSink sink) {
-        int limit = LargeReceivePolicy.isRequested(request)
-                ? LargeReceivePolicy.MESSAGES_MAX
-                : ConsumerFieldCodec.BATCH_MAX;
+        int limit = LargeReceivePolicy.isRequested(request) ? MESSAGES_MAX : ConsumerFieldCodec.BATCH_MAX;
         LeaseMode push = LeaseRenewal.isAnnounced(request) ? LeaseMode.RENEWABLE : LeaseMode.PUSH;
         ReceiveRequest decoded = new ReceiveRequest(
                 source(request.getGroup(), request.getMessageQueue().getTopic()),
@@ -79,8 +79,7 @@ public record LeaseHandlers(MessageLeases leases, DeliveryEncoder encoder, Insta
 
     private static AckMessageResponse ackResponse(List<AckMessageEntry> entries, BitSet invalid) {
         Code failure = invalid.cardinality() == entries.size() ? Code.INVALID_RECEIPT_HANDLE : Code.MULTIPLE_RESULTS;
-        AckMessageResponse.Builder response =
-                AckMessageResponse.newBuilder().setStatus(Statuses.of(invalid.isEmpty() ? Code.OK : failure));
+        var response = AckMessageResponse.newBuilder().setStatus(Statuses.of(invalid.isEmpty() ? Code.OK : failure));
         for (int i = 0; i < entries.size(); i++) {
             response.addEntries(AckMessageResultEntry.newBuilder()
                     .setMessageId(entries.get(i).getMessageId())

@@ -1,5 +1,9 @@
 package io.argosy.broker.protocol.rocketmq;
 
+import static io.argosy.broker.protocol.rocketmq.LeaderMethod.NoLeaderResponse.REPEAT;
+import static io.argosy.broker.protocol.rocketmq.LeaderMethod.NoLeaderResponse.SEND_AGAIN;
+import static io.argosy.proto.v2.MessagingServiceGrpc.getSendMessageMethod;
+
 import io.argosy.broker.api.AtomicPublisher;
 import io.argosy.broker.api.AtomicPublisher.AtomicSendRequest;
 import io.argosy.broker.api.AtomicPublisher.ConsumedMessage;
@@ -13,7 +17,6 @@ import io.argosy.broker.api.Transactions.TicketRange;
 import io.argosy.broker.api.Transactions.TransactionEnd;
 import io.argosy.broker.leader.LeaderLayer;
 import io.argosy.broker.protocol.rocketmq.LeaderMethod.MessageFlow;
-import io.argosy.broker.protocol.rocketmq.LeaderMethod.NoLeaderResponse;
 import io.argosy.broker.protocol.rocketmq.LeaderRpcHandler.OfRequest;
 import io.argosy.proto.v1.CallsGrpc;
 import io.argosy.proto.v1.EndTransactionsRequest;
@@ -39,20 +42,12 @@ public final class ProducerRpcMethods {
 
     private ProducerRpcMethods() {}
 
-    static void register(LeaderMethodTable calls, LeaderLayer leading) {
-        calls.rowOfBytes(
-                MessagingServiceGrpc.getSendMessageMethod(),
-                new SendHandler(leading.publisher()),
-                MessageFlow.IN,
-                NoLeaderResponse.SEND_AGAIN);
-        calls.row(
-                CallsGrpc.getSendTogetherMethod(),
-                sendTogether(leading.atomicPublisher()),
-                MessageFlow.IN,
-                NoLeaderResponse.REPEAT);
-        calls.row(MessagingServiceGrpc.getRecallMessageMethod(), recallMessage(leading.delayedMessages()));
-        calls.row(MessagingServiceGrpc.getEndTransactionMethod(), endTransaction(leading.transactions()));
-        calls.row(CallsGrpc.getEndTransactionsMethod(), endTransactions(leading.transactions()));
+    static void register(LeaderMethodTable calls, LeaderLayer layer) {
+        calls.rowOfBytes(getSendMessageMethod(), new SendHandler(layer.publisher()), MessageFlow.IN, SEND_AGAIN);
+        calls.row(CallsGrpc.getSendTogetherMethod(), sendTogether(layer.atomicPublisher()), MessageFlow.IN, REPEAT);
+        calls.row(MessagingServiceGrpc.getRecallMessageMethod(), recallMessage(layer.delayedMessages()));
+        calls.row(MessagingServiceGrpc.getEndTransactionMethod(), endTransaction(layer.transactions()));
+        calls.row(CallsGrpc.getEndTransactionsMethod(), endTransactions(layer.transactions()));
     }
 
     public static OfRequest<SendTogetherRequest> sendTogether(AtomicPublisher publisher) {

@@ -60,16 +60,14 @@ public record PullHandlers(QueueReads reads, Offsets offsets, DeliveryEncoder en
     }
 
     public void updateOffset(CallContext context, UpdateOffsetRequest request, ResponseSink sink) {
-        GroupQueue queue =
-                new GroupQueue(request.getGroup().getName(), queue(request.getMessageQueue()), isRemoting(request));
+        var queue = new GroupQueue(request.getGroup().getName(), queue(request.getMessageQueue()), isRemoting(request));
         Completion<EmptyResult> completion = sink.unary(
                 done -> UpdateOffsetResponse.newBuilder().setStatus(Statuses.OK).build());
         offsets.commit(context, queue, request.getOffset(), completion);
     }
 
     public void getOffset(CallContext context, GetOffsetRequest request, ResponseSink sink) {
-        GroupQueue queue =
-                new GroupQueue(request.getGroup().getName(), queue(request.getMessageQueue()), isRemoting(request));
+        var queue = new GroupQueue(request.getGroup().getName(), queue(request.getMessageQueue()), isRemoting(request));
         Completion<Long> completion = sink.unary(offset -> GetOffsetResponse.newBuilder()
                 .setStatus(Statuses.OK)
                 .setOffset(offset)

@@ -1,5 +1,7 @@
 package io.argosy.broker.protocol.rocketmq;
 
+import static io.argosy.broker.protocol.rocketmq.LeaderMethod.NoLeaderResponse.REPEAT;
+
 import io.argosy.broker.api.ConsumerLocks;
 import io.argosy.broker.api.ConsumerLocks.LockRequest;
 import io.argosy.broker.api.DeadLetterCopies;
@@ -10,7 +12,6 @@ import io.argosy.broker.api.QueueName;
 import io.argosy.broker.api.TopicCreator;
 import io.argosy.broker.leader.LeaderLayer;
 import io.argosy.broker.protocol.rocketmq.LeaderMethod.MessageFlow;
-import io.argosy.broker.protocol.rocketmq.LeaderMethod.NoLeaderResponse;
 import io.argosy.proto.v1.BuryCopyRequest;
 import io.argosy.proto.v1.BuryCopyResponse;
 import io.argosy.proto.v1.ClassicGrpc;
@@ -33,15 +34,11 @@ public final class RemotingRpcMethods {
 
     private RemotingRpcMethods() {}
 
-    static void register(LeaderMethodTable calls, LeaderLayer leading) {
-        calls.row(ClassicGrpc.getWatchMembersMethod(), watchMembers(leading.members()));
-        calls.row(ClassicGrpc.getLockQueuesMethod(), lockQueues(leading.queueLocks()));
-        calls.row(ClassicGrpc.getEnsureTopicMethod(), ensureTopic(leading.ensureTopic()));
-        calls.row(
-                ClassicGrpc.getBuryCopyMethod(),
-                buryCopy(leading.deadLetters()),
-                MessageFlow.IN,
-                NoLeaderResponse.REPEAT);
+    static void register(LeaderMethodTable calls, LeaderLayer layer) {
+        calls.row(ClassicGrpc.getWatchMembersMethod(), watchMembers(layer.members()));
+        calls.row(ClassicGrpc.getLockQueuesMethod(), lockQueues(layer.queueLocks()));
+        calls.row(ClassicGrpc.getEnsureTopicMethod(), ensureTopic(layer.ensureTopic()));
+        calls.row(ClassicGrpc.getBuryCopyMethod(), buryCopy(layer.deadLetters()), MessageFlow.IN, REPEAT);
     }
 
     /** Returns the handler of WatchMembers. */
@@ -73,8 +70,7 @@ public final class RemotingRpcMethods {
             List<QueueName> queues = request.getQueuesList().stream()
                     .map(queue -> new QueueName(queue.getTopic().getName(), queue.getQueueId()))
                     .toList();
-            LockRequest lock =
-                    new LockRequest(request.getGroup().getName(), request.getMember(), queues, request.getUnlock());
+            var lock = new LockRequest(request.getGroup().getName(), request.getMember(), queues, request.getUnlock());
             LockQueuesResponse.Builder response =
                     LockQueuesResponse.newBuilder().setStatus(Statuses.OK);
             locks.lock(

@@ -5,7 +5,7 @@ import io.argosy.broker.state.store.StoreClosedException;
 import io.argosy.wire.grpc.DaemonThreads;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.ThreadPoolExecutor.DiscardPolicy;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -18,8 +18,7 @@ public final class SystemTimeScheduler implements MonotonicScheduler, AutoClosea
     private final ScheduledThreadPoolExecutor executor;
 
     public SystemTimeScheduler(String threadName) {
-        executor = new ScheduledThreadPoolExecutor(
-                1, DaemonThreads.named(threadName), new ThreadPoolExecutor.DiscardPolicy());
+        executor = new ScheduledThreadPoolExecutor(1, DaemonThreads.named(threadName), new DiscardPolicy());
         executor.setRemoveOnCancelPolicy(true);
         executor.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     }

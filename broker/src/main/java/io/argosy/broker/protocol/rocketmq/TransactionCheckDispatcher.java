@@ -7,7 +7,7 @@ import io.argosy.proto.v1.ClientReport;
 import io.argosy.proto.v1.ProducerQuestion;
 import io.argosy.proto.v1.TopicProducers;
 import io.argosy.proto.v2.TelemetryCommand;
-import io.argosy.server.session.ClientSessionAuthorizer;
+import io.argosy.server.session.ClientSessionAuthorizer.AccessClaim;
 import io.argosy.server.session.ProducerStreams;
 import io.argosy.server.session.TelemetryStreamHandler.OfferResult;
 import java.util.ArrayDeque;
@@ -150,7 +150,7 @@ public final class TransactionCheckDispatcher {
             return OfferResult.GONE;
         }
         // The check contains the message, so the producer must still have its permission.
-        ClientSessionAuthorizer.AccessClaim needs = ClientSessionAuthorizer.AccessClaim.toWrite(question.getTopic());
+        AccessClaim needs = AccessClaim.toWrite(question.getTopic());
         int first = turn.getAndIncrement() & Integer.MAX_VALUE;
         OfferResult best = OfferResult.GONE;
         for (int i = 0; i < able.size() && best != OfferResult.SENT; i++) {

@@ -1,5 +1,7 @@
 package io.argosy.broker.protocol.stream;
 
+import static java.util.concurrent.Executors.newFixedThreadPool;
+
 import io.argosy.broker.leader.LeaderLayer;
 import io.argosy.broker.leader.quota.UserQuotaRegistry;
 import io.argosy.broker.state.queue.QueueAppendListener;
@@ -16,7 +18,6 @@ import java.nio.ByteBuffer;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
@@ -42,7 +43,7 @@ public final class FetchService implements AutoCloseable {
 
     private static final int READY_BYTES_MIN = 32 << 10;
 
-    private final LeaderLayer leading;
+    private final LeaderLayer layer;
     private final Function<ClientHeaders, AuthenticationResult> identities;
     private final Supplier<Namespaces> namespaces;
     private final UserQuotaRegistry quotas;
@@ -67,35 +68,33 @@ public final class FetchService implements AutoCloseable {
      * @param threadName the prefix of the worker thread names
      */
     public FetchService(
-            LeaderLayer leading,
+            LeaderLayer layer,
             Function<ClientHeaders, AuthenticationResult> identities,
             Supplier<Namespaces> namespaces,
             UserQuotaRegistry quotas,
             DoubleSupplier cpuLoad,
             String threadName,
             FetchConfig config) {
-        this.leading = leading;
+        this.layer = layer;
         this.identities = identities;
         this.namespaces = namespaces;
         this.quotas = quotas;
         this.config = config;
-        this.tailWorkers =
-                Executors.newFixedThreadPool(config.tailThreads(), DaemonThreads.numbered(threadName + "-tail"));
-        this.diskWorkers =
-                Executors.newFixedThreadPool(config.diskThreads(), DaemonThreads.numbered(threadName + "-disk"));
+        this.tailWorkers = newFixedThreadPool(config.tailThreads(), DaemonThreads.numbered(threadName + "-tail"));
+        this.diskWorkers = newFixedThreadPool(config.diskThreads(), DaemonThreads.numbered(threadName + "-disk"));
         this.readBuffers = ThreadLocal.withInitial(
                 () -> ByteBuffer.allocateDirect(config.responseBytesMax() + BUFFER_SLACK_BYTES));
         this.pace = new BacklogReadThrottle(
                 cpuLoad,
-                leading.state().queues()::appended,
+                layer.state().queues()::appended,
                 () -> streams.stream().filter(FetchStream::isOnDisk).count(),
-                leading.timers()::nanoTime);
-        leading.state().topics().onChange(change -> {
+                layer.timers()::nanoTime);
+        layer.state().topics().onChange(change -> {
             if (change instanceof TopicCatalog.Change.Deleted) {
                 execute(
                         false,
                         () -> waiting.wakeTopics(
-                                id -> leading.state().topics().topic(id).isEmpty()));
+                                id -> layer.state().topics().topic(id).isEmpty()));
             }
         });
     }
@@ -143,7 +142,7 @@ public final class FetchService implements AutoCloseable {
     }
 
     LeaderLayer leading() {
-        return leading;
+        return layer;
     }
 
     UserQuotaRegistry quotas() {
@@ -200,7 +199,7 @@ public final class FetchService implements AutoCloseable {
      * still progress.
      */
     int responseBytesMax() {
-        return (int) leading.responseBudget().share(config.responseBytesMax(), FREE_PARTS);
+        return (int) layer.responseBudget().share(config.responseBytesMax(), FREE_PARTS);
     }
 
     /**
@@ -208,7 +207,7 @@ public final class FetchService implements AutoCloseable {
      * responses, so that even many stalled streams together use only part of that memory.
      */
     int readyBytes() {
-        long part = leading.responseBudget().max() / FREE_PARTS / Math.max(1, streams.size());
+        long part = layer.responseBudget().max() / FREE_PARTS / Math.max(1, streams.size());
         return (int) Math.max(READY_BYTES_MIN, Math.min(config.readyBytes(), part));
     }
 

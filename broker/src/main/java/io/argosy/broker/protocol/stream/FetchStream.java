@@ -1,5 +1,7 @@
 package io.argosy.broker.protocol.stream;
 
+import static io.argosy.broker.leader.quota.UserQuotaRegistry.REJECT_DELAY_NANOS;
+
 import io.argosy.broker.api.BatchReads;
 import io.argosy.broker.api.BatchReads.Bounds;
 import io.argosy.broker.api.BatchReads.Cursor;
@@ -10,7 +12,6 @@ import io.argosy.broker.leader.core.MonotonicScheduler;
 import io.argosy.broker.leader.quota.TrafficDirection;
 import io.argosy.broker.leader.quota.UserQuota;
 import io.argosy.broker.leader.quota.UserQuota.Exhaustion;
-import io.argosy.broker.leader.quota.UserQuotaRegistry;
 import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.protocol.rocketmq.ErrorStatuses;
 import io.argosy.broker.state.queue.MessageRun;
@@ -364,8 +365,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
     private boolean throttle(Request request, UserQuota quota, Exhaustion usedUp, long nowNanos) {
         if (!request.slowed) {
             request.slowed = true;
-            request.slowedUntilNanos =
-                    nowNanos + Math.max(UserQuotaRegistry.REJECT_DELAY_NANOS, request.waitUntilNanos - nowNanos);
+            request.slowedUntilNanos = nowNanos + Math.max(REJECT_DELAY_NANOS, request.waitUntilNanos - nowNanos);
             quota.throttled(usedUp.quota());
         }
         long leftNanos = request.slowedUntilNanos - nowNanos;
@@ -452,8 +452,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
         FetchRequest ask = request.ask;
         List<MessageRun> runs = lookup.runs();
         MessageLog reader = fetching.leading().log();
-        OutboundFetchResponse.Builder answer =
-                new OutboundFetchResponse.Builder(caller.fullName(ask.getTopic()), group(ask));
+        var answer = new OutboundFetchResponse.Builder(caller.fullName(ask.getTopic()), group(ask));
         FetchDiskReader disk = new FetchDiskReader(
                 runs, fetching.sharedEntries(), indexes -> reader.readScattered(indexes, fetching.readBuffer()));
         boolean fromDisk = false;

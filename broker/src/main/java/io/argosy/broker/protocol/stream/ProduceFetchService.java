@@ -1,16 +1,19 @@
 package io.argosy.broker.protocol.stream;
 
+import static io.argosy.proto.v1.BulkGrpc.getFetchMethod;
+import static io.argosy.wire.bulk.BulkRpcDescriptors.PRODUCE_SERVER;
+
 import io.argosy.broker.leader.LeaderLayer;
 import io.argosy.broker.leader.core.MonotonicScheduler;
 import io.argosy.broker.protocol.rocketmq.StreamService;
+import io.argosy.broker.protocol.stream.OutboundFetchResponse.Marshaller;
 import io.argosy.proto.v1.BulkGrpc;
 import io.argosy.proto.v1.FetchRequest;
 import io.argosy.server.listener.ByteBudget;
 import io.argosy.server.listener.ClientConnection;
 import io.argosy.server.listener.DecompressionRateLimiter;
-import io.argosy.wire.bulk.BulkRpcDescriptors;
 import io.argosy.wire.name.HostPortFormat;
-import io.argosy.wire.route.RouteSource;
+import io.argosy.wire.route.RouteSource.Replica;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServiceDescriptor;
@@ -24,17 +27,16 @@ import java.util.function.Supplier;
 /** The gRPC service for Produce and Fetch streams. It also holds the state that all Produce streams share. */
 public final class ProduceFetchService implements StreamService {
 
-    private static final MethodDescriptor<FetchRequest, OutboundFetchResponse> FETCH =
-            BulkGrpc.getFetchMethod().toBuilder(
-                            BulkGrpc.getFetchMethod().getRequestMarshaller(), new OutboundFetchResponse.Marshaller())
-                    .build();
+    private static final MethodDescriptor<FetchRequest, OutboundFetchResponse> FETCH = getFetchMethod().toBuilder(
+                    getFetchMethod().getRequestMarshaller(), new Marshaller())
+            .build();
 
     private static final int SLOWED_PARTS = 8;
 
     private final FetchService fetching;
-    private final LeaderLayer leading;
+    private final LeaderLayer layer;
 
-    private final Supplier<List<RouteSource.Replica>> replicas;
+    private final Supplier<List<Replica>> replicas;
 
     private final ProduceMeter meter;
 
@@ -50,33 +52,30 @@ public final class ProduceFetchService implements StreamService {
      * @param requests the memory budget for requests, shared with all other calls
      */
     public ProduceFetchService(
-            FetchService fetching,
-            Supplier<List<RouteSource.Replica>> replicas,
-            ByteBudget requests,
-            ProduceMeter meter) {
+            FetchService fetching, Supplier<List<Replica>> replicas, ByteBudget requests, ProduceMeter meter) {
         this.fetching = fetching;
-        this.leading = fetching.leading();
+        this.layer = fetching.leading();
         this.replicas = replicas;
         this.meter = meter;
         this.requests = requests;
-        MonotonicScheduler timers = leading.timers();
+        MonotonicScheduler timers = layer.timers();
         this.owners = new ProducerIdOwnership(timers::nanoTime);
         this.expansions = new DecompressionRateLimiter(timers::nanoTime);
-        leading.leadership().onChange(() -> timers.schedule(0, () -> streams.forEach(ProduceStream::drain)));
+        layer.leadership().onChange(() -> timers.schedule(0, () -> streams.forEach(ProduceStream::drain)));
     }
 
     @Override
     public ServerServiceDefinition definition() {
         ServiceDescriptor descriptor = ServiceDescriptor.newBuilder(BulkGrpc.SERVICE_NAME)
                 .setSchemaDescriptor(BulkGrpc.getServiceDescriptor().getSchemaDescriptor())
-                .addMethod(BulkRpcDescriptors.PRODUCE_SERVER)
+                .addMethod(PRODUCE_SERVER)
                 .addMethod(FETCH)
                 .build();
         return ServerServiceDefinition.builder(descriptor)
-                .addMethod(BulkRpcDescriptors.PRODUCE_SERVER, (call, headers) -> {
+                .addMethod(PRODUCE_SERVER, (call, headers) -> {
                     ClientConnection.of(call).widen(ProduceLimits.DEFAULT.windowBytes());
                     ProduceStream stream =
-                            new ProduceStream(call, fetching.caller(call, headers), this, leading, fetching.quotas());
+                            new ProduceStream(call, fetching.caller(call, headers), this, layer, fetching.quotas());
                     streams.add(stream);
                     stream.open();
                     if (ending) {
@@ -111,7 +110,7 @@ public final class ProduceFetchService implements StreamService {
 
     /** Returns the leader's client address; empty while no leader is known. */
     String leaderAddress() {
-        Optional<Integer> leader = leading.leadership().view().leader().map(id -> id.value());
+        Optional<Integer> leader = layer.leadership().view().leader().map(id -> id.value());
         return leader.flatMap(id -> replicas.get().stream()
                         .filter(replica -> replica.id() == id)
                         .findFirst())

@@ -55,7 +55,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
     private final String chargedUser;
 
     private final ProduceFetchService service;
-    private final LeaderLayer leading;
+    private final LeaderLayer layer;
     private final UserQuotaRegistry quotas;
     private final SerialRunner steps = new SerialRunner(this, this::nextStep);
 
@@ -99,13 +99,13 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
             ServerCall<InboundProduceRequest, ProduceResponse> call,
             StreamCaller caller,
             ProduceFetchService service,
-            LeaderLayer leading,
+            LeaderLayer layer,
             UserQuotaRegistry quotas) {
         this.call = call;
         this.caller = caller;
         this.chargedUser = caller.identity().user();
         this.service = service;
-        this.leading = leading;
+        this.layer = layer;
         this.quotas = quotas;
     }
 
@@ -119,7 +119,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
         int sizeBytes = in.bytes().length;
         caller.connection().enableLargeFramesFor(chargedUser, sizeBytes);
         Request request =
-                new Request(in, caller.fullName(in.topic()), leading.timers().nanoTime(), ProduceResponse.newBuilder());
+                new Request(in, caller.fullName(in.topic()), layer.timers().nanoTime(), ProduceResponse.newBuilder());
         synchronized (this) {
             if (ended) {
                 return;
@@ -168,8 +168,8 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
             stopHolding();
             return Optional.empty();
         }
-        View view = leading.leadership().view();
-        long nowNanos = leading.timers().nanoTime();
+        View view = layer.leadership().view();
+        long nowNanos = layer.timers().nanoTime();
         long holdNanos = first.arrivalNanos + ProduceLimits.DEFAULT.holdMax().toNanos() - nowNanos;
         if (!view.self() && view.leader().isEmpty() && holdNanos > 0) {
             hold(holdNanos);
@@ -229,7 +229,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
 
     private void hold(long nanos) {
         if (holdTimer == null) {
-            holdTimer = leading.timers().schedule(nanos, this::holdOver);
+            holdTimer = layer.timers().schedule(nanos, this::holdOver);
         }
     }
 
@@ -258,7 +258,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
             return;
         }
         int count = request.in.batches().size();
-        BatchPublisher.Writer publishing = leading.batchPublisher().begin(caller, request.topic, count);
+        BatchPublisher.Writer publishing = layer.batchPublisher().begin(caller, request.topic, count);
         for (int ordinal = 0; ordinal < count; ordinal++) {
             publish(request, ordinal, publishing);
         }
@@ -388,7 +388,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
             if (by != 0 && by != producer) {
                 claimProducer(by);
             }
-            Optional<TopicView> topic = leading.state().topics().topic(request.topic);
+            Optional<TopicView> topic = layer.state().topics().topic(request.topic);
             respond(
                     request,
                     ProduceOutcome.newBuilder()
@@ -442,7 +442,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
 
     private void add(Request request, ProduceOutcome outcome) {
         request.outcomes.addOutcomes(outcome);
-        service.meter().answered(outcome.getCode(), leading.timers().nanoTime() - request.arrivalNanos);
+        service.meter().answered(outcome.getCode(), layer.timers().nanoTime() - request.arrivalNanos);
     }
 
     private void done(InboundProduceRequest in) {

@@ -170,8 +170,8 @@ public record ConditionalEnqueue(long timestampMillis, Cause cause, PublishBatch
             int inputBytes = inputs.stream().mapToInt(input -> input.length).sum();
             ByteBuffer subject = ByteBuffer.allocate(2 + PLACE_BYTES * targets.size() + inputBytes);
             subject.putShort((short) targets.size());
-            for (QueueTarget place : targets) {
-                subject.putInt(place.topicId).putInt(place.queueId).putShort((short) place.count);
+            for (QueueTarget target : targets) {
+                subject.putInt(target.topicId).putInt(target.queueId).putShort((short) target.count);
             }
             inputs.forEach(subject::put);
             return subject.array();
@@ -194,9 +194,9 @@ public record ConditionalEnqueue(long timestampMillis, Cause cause, PublishBatch
         if (cause instanceof PendingDue due && due.tickets.size() != messages.count()) {
             throw new IllegalArgumentException(messages.count() + " messages with " + due.tickets.size() + " tickets");
         }
-        if (cause instanceof AtomicSend together
-                && together.targets.stream().mapToInt(QueueTarget::count).sum() != messages.count()) {
-            throw new IllegalArgumentException(messages.count() + " messages for " + together.targets);
+        if (cause instanceof AtomicSend atomic
+                && atomic.targets.stream().mapToInt(QueueTarget::count).sum() != messages.count()) {
+            throw new IllegalArgumentException(messages.count() + " messages for " + atomic.targets);
         }
     }
 

@@ -172,10 +172,10 @@ public record ConsumeCommand(long timestampMillis, List<String> groups, List<Que
             } else if (change instanceof ProgressChange.PullCommitted committed) {
                 out.write((byte) PULL_COMMITTED);
                 out.writeUInt64NoTag(committed.offset());
-            } else if (change instanceof ProgressChange.OffsetReset sought) {
+            } else if (change instanceof ProgressChange.OffsetReset reset) {
                 out.write((byte) SOUGHT);
-                out.writeUInt64NoTag(sought.base());
-                out.writeFixed64NoTag(sought.handlesFrom());
+                out.writeUInt64NoTag(reset.base());
+                out.writeFixed64NoTag(reset.handlesFrom());
             } else if (change instanceof ProgressChange.Skipped skipped) {
                 out.write((byte) SKIPPED);
                 out.writeUInt64NoTag(skipped.offset());

@@ -1,7 +1,10 @@
 package io.argosy.broker.state.group;
 
+import static io.argosy.broker.state.group.ConsumerProgressStore.LEASE_BLOCK_OFFSETS;
+import static java.util.Comparator.comparingLong;
+
 import io.argosy.broker.state.command.Command;
-import io.argosy.broker.state.command.ConditionalEnqueue;
+import io.argosy.broker.state.command.ConditionalEnqueue.LeasedMessage;
 import io.argosy.broker.state.command.ConfigureConsumerGroup;
 import io.argosy.broker.state.command.ConsumerGroupSettings;
 import io.argosy.broker.state.command.ExtendTopicToGroup.Subscriber;
@@ -10,6 +13,7 @@ import io.argosy.broker.state.command.RetainFilters;
 import io.argosy.broker.state.command.RetainedFilter;
 import io.argosy.broker.state.command.SettingsTimestamp;
 import io.argosy.broker.state.command.UndoWindow;
+import io.argosy.broker.state.command.UndoWindow.Result;
 import io.argosy.broker.state.group.ConsumeCommand.QueueChange;
 import io.argosy.broker.state.group.ConsumerProgressStore.StoredGroup;
 import io.argosy.broker.state.group.ConsumerProgressStore.StoredQueue;
@@ -21,7 +25,6 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -324,7 +327,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
      *
      * @return whether the message was acknowledged
      */
-    public synchronized boolean ackLeased(ConditionalEnqueue.LeasedMessage settled, long entryTimeMillis) {
+    public synchronized boolean ackLeased(LeasedMessage settled, long entryTimeMillis) {
         Group group = groups.get(settled.group());
         Optional<AppliedQueue> queue = leasedQueue(settled);
         if (group != null && queue.isPresent()) {
@@ -336,11 +339,11 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     }
 
     /** Returns whether the message's lease still has the expected nonce, so that {@link #ackLeased} would succeed. */
-    public synchronized boolean hasLease(ConditionalEnqueue.LeasedMessage settled) {
+    public synchronized boolean hasLease(LeasedMessage settled) {
         return leasedQueue(settled).isPresent();
     }
 
-    private Optional<AppliedQueue> leasedQueue(ConditionalEnqueue.LeasedMessage settled) {
+    private Optional<AppliedQueue> leasedQueue(LeasedMessage settled) {
         return find(new GroupQueueKey(settled.group(), settled.topicId(), settled.queueId()))
                 .filter(queue -> queue.progress
                         .lease(settled.offset())
@@ -360,8 +363,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
             move(group, group.stored.deletedUntil(command.untilMillis()));
             softDeleted.put(group.stored.groupId(), group);
             if (softDeleted.size() > UndoWindow.DELETED_MAX) {
-                purge(Collections.min(
-                        softDeleted.values(), Comparator.comparingLong(each -> each.stored.deletedUntilMillis())));
+                purge(Collections.min(softDeleted.values(), comparingLong(each -> each.stored.deletedUntilMillis())));
             }
         }
         deletions.remove(command.name());
@@ -388,24 +390,22 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         unwritten.add(group);
     }
 
-    private synchronized UndoWindow.Result resolveDeletion(ResolveDeletion command, long entryTimeMillis) {
+    private synchronized Result resolveDeletion(ResolveDeletion command, long entryTimeMillis) {
         Group group = softDeleted.get(command.id());
         Group other = groups.get(command.name());
         if (group == null) {
-            return other != null && other.stored.groupId() == command.id()
-                    ? UndoWindow.Result.DONE
-                    : UndoWindow.Result.MISSING;
+            return other != null && other.stored.groupId() == command.id() ? Result.DONE : Result.MISSING;
         }
         StoredGroup old = group.stored;
         if (command.step() == UndoWindow.Action.GONE) {
             if (old.deletedUntilMillis() != command.untilMillis()) {
-                return UndoWindow.Result.MISSING;
+                return Result.MISSING;
             }
             purge(group);
-            return UndoWindow.Result.DONE;
+            return Result.DONE;
         }
         if (other != null && command.step() == UndoWindow.Action.BACK) {
-            return UndoWindow.Result.NAME_TAKEN;
+            return Result.NAME_TAKEN;
         }
         softDeleted.remove(old.groupId());
         ConsumerGroupSettings settings = old.settings();
@@ -419,7 +419,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         groups.put(command.name(), group);
         group.changes++;
         settingsChanges++;
-        return UndoWindow.Result.DONE;
+        return Result.DONE;
     }
 
     /**
@@ -813,11 +813,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
                 // the store.
                 dirtyBlocks.addAll(storedBlocks.subSet(blockOf(acked.first()), true, blockOf(end), true));
             } else if (change instanceof ProgressChange.Leased leased) {
-                touch(
-                        leased.first(),
-                        leased.first() + leased.count(),
-                        ConsumerProgressStore.LEASE_BLOCK_OFFSETS,
-                        dirtyBlocks);
+                touch(leased.first(), leased.first() + leased.count(), LEASE_BLOCK_OFFSETS, dirtyBlocks);
             }
         }
 
@@ -856,7 +852,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
             // Also rewrite the bitmap row and the lease row that contain the lowest unacknowledged offset, because that
             // offset can advance into the middle of a row.
             dirtyChunks.addAll(storedChunks.headSet(baseChunk, true));
-            dirtyBlocks.addAll(storedBlocks.headSet(base / ConsumerProgressStore.LEASE_BLOCK_OFFSETS, true));
+            dirtyBlocks.addAll(storedBlocks.headSet(base / LEASE_BLOCK_OFFSETS, true));
             for (long number : dirtyChunks) {
                 Optional<long[]> words = progress.acked().chunk(number);
                 if (words.isPresent()) {
@@ -867,8 +863,8 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
                 }
             }
             for (long number : dirtyBlocks) {
-                long first = number * ConsumerProgressStore.LEASE_BLOCK_OFFSETS;
-                var leases = progress.leases(first, first + ConsumerProgressStore.LEASE_BLOCK_OFFSETS);
+                long first = number * LEASE_BLOCK_OFFSETS;
+                var leases = progress.leases(first, first + LEASE_BLOCK_OFFSETS);
                 if (!leases.isEmpty()) {
                     ConsumerProgressStore.putLeases(batch, key, number, leases);
                     storedBlocks.add(number);
@@ -881,7 +877,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         }
 
         private static long blockOf(long offset) {
-            return offset / ConsumerProgressStore.LEASE_BLOCK_OFFSETS;
+            return offset / LEASE_BLOCK_OFFSETS;
         }
     }
 }

@@ -102,13 +102,11 @@ final class ConsumerProgressStore {
     }
 
     static void putCounters(StateStore.Batch batch, GroupCounters memory) {
-        batch.put(
-                Family.META,
-                COUNTERS_KEY,
-                ByteBuffer.allocate(12)
-                        .putInt(memory.lastGroupId())
-                        .putLong(memory.handlesFrom())
-                        .array());
+        byte[] counterBytes = ByteBuffer.allocate(12)
+                .putInt(memory.lastGroupId())
+                .putLong(memory.handlesFrom())
+                .array();
+        batch.put(Family.META, COUNTERS_KEY, counterBytes);
     }
 
     /** Returns the id of the first group created at feature level 11 or above; 0 if there is none. */

@@ -1,8 +1,9 @@
 package io.argosy.broker.state.group;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.argosy.broker.state.command.Command;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 
 /**
  * The command that deletes a consumer group and all of its progress. It has no effect if the group does not exist. A
@@ -29,7 +30,7 @@ public record DeleteConsumerGroup(long timestampMillis, String name, long handle
 
     @Override
     public ByteBuffer encode() {
-        byte[] bytes = name.getBytes(StandardCharsets.UTF_8);
+        byte[] bytes = name.getBytes(UTF_8);
         ByteBuffer payload = ByteBuffer.allocate(HEADER_BYTES + (untilMillis == 0 ? 8 : 16) + bytes.length);
         Command.putHeader(payload, Kind.DELETE_GROUP, untilMillis == 0 ? VERSION : VERSION_SOFT, timestampMillis);
         payload.putLong(handlesFrom);
@@ -51,9 +52,6 @@ public record DeleteConsumerGroup(long timestampMillis, String name, long handle
         long handlesFrom = rest.getLong();
         long untilMillis = soft ? rest.getLong() : 0;
         return new DeleteConsumerGroup(
-                Command.timestampMillisOf(payload),
-                StandardCharsets.UTF_8.decode(rest).toString(),
-                handlesFrom,
-                untilMillis);
+                Command.timestampMillisOf(payload), UTF_8.decode(rest).toString(), handlesFrom, untilMillis);
     }
 }

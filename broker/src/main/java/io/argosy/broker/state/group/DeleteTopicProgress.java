@@ -1,8 +1,9 @@
 package io.argosy.broker.state.group;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.argosy.broker.state.command.Command;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 
 /**
  * The command that removes a consumer group's progress and filters for one topic, as if the group had never read it. It
@@ -24,7 +25,7 @@ public record DeleteTopicProgress(long timestampMillis, String group, int topicI
 
     @Override
     public ByteBuffer encode() {
-        byte[] bytes = group.getBytes(StandardCharsets.UTF_8);
+        byte[] bytes = group.getBytes(UTF_8);
         ByteBuffer payload = ByteBuffer.allocate(HEADER_BYTES + 4 + bytes.length);
         Command.putHeader(payload, Kind.FORGET_TOPIC, VERSION, timestampMillis);
         return payload.putInt(topicId).put(bytes).flip();
@@ -40,8 +41,6 @@ public record DeleteTopicProgress(long timestampMillis, String group, int topicI
         ByteBuffer rest = payload.duplicate().position(payload.position() + HEADER_BYTES);
         int topicId = rest.getInt();
         return new DeleteTopicProgress(
-                Command.timestampMillisOf(payload),
-                StandardCharsets.UTF_8.decode(rest).toString(),
-                topicId);
+                Command.timestampMillisOf(payload), UTF_8.decode(rest).toString(), topicId);
     }
 }

@@ -616,15 +616,15 @@ public final class MessageScanner {
 
     /** Visits the user properties in wire order. A key may occur twice, in which case the last value applies. */
     public void userProperties(PairVisitor visitor) {
-        ProtobufFieldCursor walk = new ProtobufFieldCursor(in, messagePosition, messageEnd);
-        while (walk.next()) {
-            if (walk.field != 2) {
+        ProtobufFieldCursor cursor = new ProtobufFieldCursor(in, messagePosition, messageEnd);
+        while (cursor.next()) {
+            if (cursor.field != 2) {
                 continue;
             }
-            ProtobufFieldCursor pair = new ProtobufFieldCursor(in, walk.valuePosition, walk.valueEnd);
-            int keyPosition = walk.valuePosition;
+            ProtobufFieldCursor pair = new ProtobufFieldCursor(in, cursor.valuePosition, cursor.valueEnd);
+            int keyPosition = cursor.valuePosition;
             int keyLength = 0;
-            int valuePosition = walk.valuePosition;
+            int valuePosition = cursor.valuePosition;
             int valueLength = 0;
             while (pair.next()) {
                 if (pair.field == 1) {
@@ -646,9 +646,9 @@ public final class MessageScanner {
         if (systemPosition == ABSENT) {
             return;
         }
-        ProtobufFieldCursor walk = new ProtobufFieldCursor(in, systemPosition, systemEnd);
-        while (walk.next()) {
-            if (walk.field == 2 && !visitor.visit(in, walk.valuePosition, walk.valueEnd - walk.valuePosition)) {
+        ProtobufFieldCursor cursor = new ProtobufFieldCursor(in, systemPosition, systemEnd);
+        while (cursor.next()) {
+            if (cursor.field == 2 && !visitor.visit(in, cursor.valuePosition, cursor.valueEnd - cursor.valuePosition)) {
                 return;
             }
         }

@@ -26,10 +26,10 @@ public final class SystemPropertyReader {
 
     /** Returns a cursor over the message's system properties, which is empty if there are none. */
     private static ProtobufFieldCursor system(ByteBuffer message, int position, int length) {
-        ProtobufFieldCursor walk = new ProtobufFieldCursor(message, position, position + length);
-        while (walk.next()) {
-            if (walk.field == SYSTEM_PROPERTIES) {
-                return new ProtobufFieldCursor(message, walk.valuePosition, walk.valueEnd);
+        ProtobufFieldCursor cursor = new ProtobufFieldCursor(message, position, position + length);
+        while (cursor.next()) {
+            if (cursor.field == SYSTEM_PROPERTIES) {
+                return new ProtobufFieldCursor(message, cursor.valuePosition, cursor.valueEnd);
             }
         }
         return new ProtobufFieldCursor(message, position, position);

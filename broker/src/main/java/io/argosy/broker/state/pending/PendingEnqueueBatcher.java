@@ -1,6 +1,7 @@
 package io.argosy.broker.state.pending;
 
 import io.argosy.broker.state.command.ConditionalEnqueue;
+import io.argosy.broker.state.command.ConditionalEnqueue.PendingDue;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.PublishBatch.ClientHash;
 import java.util.ArrayList;
@@ -60,8 +61,6 @@ public final class PendingEnqueueBatcher {
                     message.bytes(), message.bytes().position(), message.bytes().remaining(), message.tagHash());
         }
         List<Long> tickets = group.messages.stream().map(PendingMessage::ticket).toList();
-        sink.accept(
-                new ConditionalEnqueue(nowMillis, new ConditionalEnqueue.PendingDue(tickets), batch.build()),
-                group.messages);
+        sink.accept(new ConditionalEnqueue(nowMillis, new PendingDue(tickets), batch.build()), group.messages);
     }
 }

@@ -32,11 +32,8 @@ final class PendingIndexScan {
     static void run(StateStore store, byte index, DueTicket from, long toMillis, Predicate<DueTicket> visitor) {
         PendingIndexScan scan = new PendingIndexScan(from, visitor);
         long firstOfEntry = PendingMessage.ticket(PendingMessage.logIndexOf(from.ticket()), 0);
-        store.scan(
-                Family.META,
-                PendingMessageKeys.inIndex(index, from.millis(), firstOfEntry),
-                PendingMessageKeys.inIndex(index, toMillis, 0),
-                scan::found);
+        byte[] startKey = PendingMessageKeys.inIndex(index, from.millis(), firstOfEntry);
+        store.scan(Family.META, startKey, PendingMessageKeys.inIndex(index, toMillis, 0), scan::found);
         scan.visitBefore(new DueTicket(toMillis, 0));
     }
 

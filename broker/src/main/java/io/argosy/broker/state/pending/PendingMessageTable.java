@@ -1,5 +1,7 @@
 package io.argosy.broker.state.pending;
 
+import static io.argosy.broker.state.store.StateStore.Family.META;
+
 import io.argosy.broker.state.command.CancelPendingMessage;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.CopyPendingToStore;
@@ -11,7 +13,6 @@ import io.argosy.broker.state.pending.PendingMessage.State;
 import io.argosy.broker.state.store.CommandApplier;
 import io.argosy.broker.state.store.PendingWrites;
 import io.argosy.broker.state.store.StateStore;
-import io.argosy.broker.state.store.StateStore.Family;
 import io.argosy.raft.LogEntry;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
@@ -62,7 +63,7 @@ public final class PendingMessageTable implements CommandApplier {
 
     // The changes that are not written to the store yet. Later entries in the same batch must see them.
     private final Map<Long, Optional<PendingMessage>> changed = new HashMap<>();
-    private final PendingWrites writes = new PendingWrites(Family.META);
+    private final PendingWrites writes = new PendingWrites(META);
     private long earliestMillis = Long.MAX_VALUE;
     private long runMillis;
 
@@ -80,7 +81,7 @@ public final class PendingMessageTable implements CommandApplier {
         changed.clear();
         writes.clear();
         earliestMillis = Long.MAX_VALUE;
-        totals = source.get(Family.META, PendingMessageKeys.totals())
+        totals = source.get(META, PendingMessageKeys.totals())
                 .map(ByteBuffer::wrap)
                 .map(value -> new Totals(value.getLong(), value.getLong()))
                 .orElse(new Totals(0, 0));
@@ -125,8 +126,7 @@ public final class PendingMessageTable implements CommandApplier {
     }
 
     private Optional<PendingMessage> ownRow(long ticket) {
-        return store.get(Family.META, PendingMessageKeys.ofMessage(ticket))
-                .map(value -> PendingMessage.decode(ticket, value));
+        return store.get(META, PendingMessageKeys.ofMessage(ticket)).map(value -> PendingMessage.decode(ticket, value));
     }
 
     /**
@@ -190,18 +190,12 @@ public final class PendingMessageTable implements CommandApplier {
     public void scanOwnRows(long fromTicket, long toTicket, boolean newestFirst, Predicate<PendingMessage> visitor) {
         BiPredicate<byte[], byte[]> each =
                 (key, value) -> visitor.test(PendingMessage.decode(PendingMessageKeys.numberOf(key), value));
+        byte[] from = PendingMessageKeys.ofMessage(fromTicket);
+        byte[] to = PendingMessageKeys.ofMessage(toTicket);
         if (newestFirst) {
-            store.scanBackwards(
-                    Family.META,
-                    PendingMessageKeys.ofMessage(fromTicket),
-                    PendingMessageKeys.ofMessage(toTicket),
-                    each);
+            store.scanBackwards(META, from, to, each);
         } else {
-            store.scan(
-                    Family.META,
-                    PendingMessageKeys.ofMessage(fromTicket),
-                    PendingMessageKeys.ofMessage(toTicket),
-                    each);
+            store.scan(META, from, to, each);
         }
     }
 
@@ -441,13 +435,11 @@ public final class PendingMessageTable implements CommandApplier {
         writes.drainTo(batch);
         entries.index(batch, runMillis, this::timed);
         if (changedRows || entries.isChanged()) {
-            batch.put(
-                    Family.META,
-                    PendingMessageKeys.totals(),
-                    ByteBuffer.allocate(16)
-                            .putLong(totals.messages)
-                            .putLong(totals.bytes)
-                            .array());
+            byte[] totalBytes = ByteBuffer.allocate(16)
+                    .putLong(totals.messages)
+                    .putLong(totals.bytes)
+                    .array();
+            batch.put(META, PendingMessageKeys.totals(), totalBytes);
         }
     }
 

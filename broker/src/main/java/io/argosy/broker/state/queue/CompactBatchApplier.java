@@ -1,6 +1,9 @@
 package io.argosy.broker.state.queue;
 
+import static io.argosy.broker.state.queue.ProducerSequenceTable.ID_UNKNOWN;
+
 import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.Command.Kind;
 import io.argosy.broker.state.command.EnqueuePendingCompact;
 import io.argosy.broker.state.command.PublishMultiQueue;
 import io.argosy.broker.state.command.StorePendingCompact;
@@ -94,26 +97,22 @@ public final class CompactBatchApplier implements CommandApplier {
     }
 
     @Override
-    public Set<Command.Kind> kinds() {
-        return Set.of(
-                Command.Kind.PUBLISH_COMPACT,
-                Command.Kind.PUBLISH_MULTI,
-                Command.Kind.HOLD_COMPACT,
-                Command.Kind.RELEASE_COMPACT);
+    public Set<Kind> kinds() {
+        return Set.of(Kind.PUBLISH_COMPACT, Kind.PUBLISH_MULTI, Kind.HOLD_COMPACT, Kind.RELEASE_COMPACT);
     }
 
     @Override
     public Object sequence(LogEntry entry, ByteBuffer payload, long entryTimeMillis) {
-        Command.Kind kind = Command.kindOf(payload);
-        if (kind == Command.Kind.RELEASE_COMPACT) {
+        Kind kind = Command.kindOf(payload);
+        if (kind == Kind.RELEASE_COMPACT) {
             return release(entry.index(), EnqueuePendingCompact.decode(payload), entryTimeMillis);
         }
         producers.evictOld(entryTimeMillis);
-        if (kind == Command.Kind.PUBLISH_MULTI) {
+        if (kind == Kind.PUBLISH_MULTI) {
             return storeAll(entry.index(), PublishMultiQueue.decode(payload).batches(), entryTimeMillis);
         }
         Optional<StorePendingCompact> hold =
-                kind == Command.Kind.HOLD_COMPACT ? Optional.of(StorePendingCompact.decode(payload)) : Optional.empty();
+                kind == Kind.HOLD_COMPACT ? Optional.of(StorePendingCompact.decode(payload)) : Optional.empty();
         CompactBatch batch = hold.isPresent() ? hold.get().batch() : CompactBatch.of(payload);
         return store(entry.index(), batch, hold, entryTimeMillis);
     }
@@ -155,8 +154,7 @@ public final class CompactBatchApplier implements CommandApplier {
                 ? hold(logIndex, hold.get(), entryTimeMillis)
                 : append(topic.get(), logIndex, batch, entryTimeMillis);
         if (batch.producer() != 0) {
-            long idCounter =
-                    features.isOn(Feature.REPETITIONS_BY_ID) ? newestId(batch, row) : ProducerSequenceTable.ID_UNKNOWN;
+            long idCounter = features.isOn(Feature.REPETITIONS_BY_ID) ? newestId(batch, row) : ID_UNKNOWN;
             producers.remember(logIndex, batch, idCounter, base, entryTimeMillis);
         }
         return outcome(base);
@@ -216,7 +214,7 @@ public final class CompactBatchApplier implements CommandApplier {
     /** Returns whether the batch has newer message ids than the recorded ones. The id counter may wrap around. */
     private boolean hasNewerIds(CompactBatch batch, int row) {
         long known = producers.sequences().idCounter(row);
-        return known != ProducerSequenceTable.ID_UNKNOWN && batch.idCounter() - (int) known > 0;
+        return known != ID_UNKNOWN && batch.idCounter() - (int) known > 0;
     }
 
     private long hold(long logIndex, StorePendingCompact hold, long entryTimeMillis) {
@@ -269,8 +267,7 @@ public final class CompactBatchApplier implements CommandApplier {
      */
     private int newestId(CompactBatch batch, int row) {
         ProducerSequenceTable sequences = producers.sequences();
-        boolean older =
-                row >= 0 && sequences.idCounter(row) != ProducerSequenceTable.ID_UNKNOWN && !hasNewerIds(batch, row);
+        boolean older = row >= 0 && sequences.idCounter(row) != ID_UNKNOWN && !hasNewerIds(batch, row);
         return older ? (int) sequences.idCounter(row) : batch.idCounter();
     }
 
@@ -281,7 +278,7 @@ public final class CompactBatchApplier implements CommandApplier {
     private void topicRestored(int topicId, boolean renamed) {
         ProducerSequenceTable sequences = producers.sequences();
         for (int row : sequences.rowsOf(topicId)) {
-            if (renamed || sequences.idCounter(row) == ProducerSequenceTable.ID_UNKNOWN) {
+            if (renamed || sequences.idCounter(row) == ID_UNKNOWN) {
                 producers.evict(row);
             }
         }

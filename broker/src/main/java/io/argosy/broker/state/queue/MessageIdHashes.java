@@ -45,9 +45,9 @@ final class MessageIdHashes {
         List<MessageIdHashes> all = new ArrayList<>(places.size());
         int first = 0;
         int position = batch.messagesPosition();
-        for (QueueTarget place : places) {
-            all.add(new MessageIdHashes(batch, place.topicId(), first, place.count(), position));
-            for (int left = place.count(); left > 0; left--) {
+        for (QueueTarget target : places) {
+            all.add(new MessageIdHashes(batch, target.topicId(), first, target.count(), position));
+            for (int left = target.count(); left > 0; left--) {
                 position += batch.messageLength(first++);
             }
         }

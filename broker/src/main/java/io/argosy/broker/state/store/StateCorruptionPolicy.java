@@ -1,6 +1,7 @@
 package io.argosy.broker.state.store;
 
-import java.time.Instant;
+import static java.time.Instant.EPOCH;
+
 import java.time.InstantSource;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -18,6 +19,5 @@ public record StateCorruptionPolicy(
         BooleanSupplier canBeRebuilt, InstantSource clock, Consumer<StateStoreException> onCorruption) {
 
     /** The policy for a store without replicas: corruption is an error, and the directory is left in place. */
-    public static final StateCorruptionPolicy FAIL =
-            new StateCorruptionPolicy(() -> false, () -> Instant.EPOCH, e -> {});
+    public static final StateCorruptionPolicy FAIL = new StateCorruptionPolicy(() -> false, () -> EPOCH, e -> {});
 }

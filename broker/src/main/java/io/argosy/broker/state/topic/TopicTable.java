@@ -2,6 +2,7 @@ package io.argosy.broker.state.topic;
 
 import io.argosy.broker.state.command.BrokerGroupStage;
 import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.Command.Kind;
 import io.argosy.broker.state.command.ConfigureBrokerGroup;
 import io.argosy.broker.state.command.ConfigureTopic;
 import io.argosy.broker.state.command.CreateTopic;
@@ -15,6 +16,7 @@ import io.argosy.broker.state.command.TopicPermission;
 import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.state.command.UndoWindow;
+import io.argosy.broker.state.command.UndoWindow.Result;
 import io.argosy.broker.state.store.CommandApplier;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.store.StateStore.Family;
@@ -298,29 +300,25 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
     }
 
     @Override
-    public Set<Command.Kind> kinds() {
-        return Set.of(
-                Command.Kind.CREATE_TOPIC,
-                Command.Kind.DELETE_TOPIC,
-                Command.Kind.DELETED_TOPIC,
-                Command.Kind.CONFIGURE);
+    public Set<Kind> kinds() {
+        return Set.of(Kind.CREATE_TOPIC, Kind.DELETE_TOPIC, Kind.DELETED_TOPIC, Kind.CONFIGURE);
     }
 
     @Override
     public Object sequence(LogEntry entry, ByteBuffer payload, long entryTimeMillis) {
-        Command.Kind kind = Command.kindOf(payload);
-        if (kind == Command.Kind.DELETED_TOPIC) {
+        Kind kind = Command.kindOf(payload);
+        if (kind == Kind.DELETED_TOPIC) {
             return resolveDeletion(ResolveDeletion.decode(payload), entryTimeMillis);
         }
-        if (kind == Command.Kind.CREATE_TOPIC) {
+        if (kind == Kind.CREATE_TOPIC) {
             return ExtendTopicToGroup.matches(payload)
                     ? spread(ExtendTopicToGroup.decode(payload), entryTimeMillis)
                     : create(CreateTopic.decode(payload));
         }
-        if (kind == Command.Kind.CONFIGURE && ConfigureBrokerGroup.matches(payload)) {
+        if (kind == Kind.CONFIGURE && ConfigureBrokerGroup.matches(payload)) {
             return change(ConfigureBrokerGroup.decode(payload), entry.index());
         }
-        return kind == Command.Kind.CONFIGURE
+        return kind == Kind.CONFIGURE
                 ? alter(ConfigureTopic.decode(payload), entryTimeMillis)
                 : delete(DeleteTopic.decode(payload));
     }
@@ -502,27 +500,25 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
         }
     }
 
-    private UndoWindow.Result resolveDeletion(ResolveDeletion command, long entryTimeMillis) {
+    private Result resolveDeletion(ResolveDeletion command, long entryTimeMillis) {
         TopicView topic = topicOrNull(command.id());
         if (topic == null || !topic.isDeleted()) {
-            return topic != null && topic.name().equals(command.name())
-                    ? UndoWindow.Result.DONE
-                    : UndoWindow.Result.MISSING;
+            return topic != null && topic.name().equals(command.name()) ? Result.DONE : Result.MISSING;
         }
         if (command.step() != UndoWindow.Action.GONE) {
             return restore(topic, command, entryTimeMillis);
         }
         if (topic.deletedUntilMillis() != command.untilMillis()) {
-            return UndoWindow.Result.MISSING;
+            return Result.MISSING;
         }
         purge(topic);
-        return UndoWindow.Result.DONE;
+        return Result.DONE;
     }
 
-    private UndoWindow.Result restore(TopicView topic, ResolveDeletion command, long entryTimeMillis) {
+    private Result restore(TopicView topic, ResolveDeletion command, long entryTimeMillis) {
         TopicView other = byName.get(command.name());
         if (other != null && command.step() == UndoWindow.Action.BACK) {
-            return UndoWindow.Result.NAME_TAKEN;
+            return Result.NAME_TAKEN;
         }
         unlist(topic);
         long changedMillis = topic.changedMillis();
@@ -535,7 +531,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
         restoreListeners.forEach(listener -> listener.restored(topic.topicId(), renamed, entryTimeMillis));
         publish(topic.restoredAs(command.name(), changedMillis));
         settingsChanges.incrementAndGet();
-        return UndoWindow.Result.DONE;
+        return Result.DONE;
     }
 
     @Override
@@ -557,14 +553,12 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
         if (version == sequencedVersion && unwritten.isEmpty()) {
             return;
         }
-        batch.put(
-                Family.META,
-                COUNTERS_KEY,
-                ByteBuffer.allocate(20)
-                        .putInt(nextId)
-                        .putLong(sequencedVersion)
-                        .putLong(queues)
-                        .array());
+        byte[] counterBytes = ByteBuffer.allocate(20)
+                .putInt(nextId)
+                .putLong(sequencedVersion)
+                .putLong(queues)
+                .array();
+        batch.put(Family.META, COUNTERS_KEY, counterBytes);
     }
 
     @Override

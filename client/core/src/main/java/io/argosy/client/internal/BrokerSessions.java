@@ -1,5 +1,7 @@
 package io.argosy.client.internal;
 
+import static io.argosy.proto.v2.MessagingServiceGrpc.getTelemetryMethod;
+
 import io.argosy.proto.v2.Address;
 import io.argosy.proto.v2.AddressScheme;
 import io.argosy.proto.v2.ClientType;
@@ -169,8 +171,7 @@ public final class BrokerSessions implements AutoCloseable {
     static Endpoints accessPoint(ClientSettings settings) {
         boolean literal = settings.accessPoints().stream()
                 .allMatch(point -> IPV4.matcher(point.host()).matches());
-        Endpoints.Builder endpoints =
-                Endpoints.newBuilder().setScheme(literal ? AddressScheme.IPv4 : AddressScheme.DOMAIN_NAME);
+        var endpoints = Endpoints.newBuilder().setScheme(literal ? AddressScheme.IPv4 : AddressScheme.DOMAIN_NAME);
         for (HostPort point : settings.accessPoints()) {
             endpoints.addAddresses(Address.newBuilder().setHost(point.host()).setPort(point.port()));
         }
@@ -286,11 +287,8 @@ public final class BrokerSessions implements AutoCloseable {
 
         TelemetryCall(HostPort server, GroupSession stream) {
             this.stream = stream;
-            this.call = new GrpcCall<>(
-                    link,
-                    new GrpcCall.Spec<>(
-                            server, MessagingServiceGrpc.getTelemetryMethod(), CallOptions.DEFAULT, identity),
-                    this);
+            var spec = new GrpcCall.Spec<>(server, getTelemetryMethod(), CallOptions.DEFAULT, identity);
+            this.call = new GrpcCall<>(link, spec, this);
             call.start(1);
         }
 

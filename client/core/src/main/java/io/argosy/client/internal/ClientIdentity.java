@@ -1,10 +1,11 @@
 package io.argosy.client.internal;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.argosy.client.internal.ClientSettings.AccessKey;
 import io.argosy.wire.auth.Hmac;
 import io.argosy.wire.protocol.ClientHeaders;
 import io.grpc.Metadata;
-import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.time.ZoneOffset;
@@ -102,8 +103,7 @@ public final class ClientIdentity {
     }
 
     static String signature(String secretKey, String dateTime) {
-        byte[] code =
-                Hmac.SHA1.sign(secretKey.getBytes(StandardCharsets.UTF_8), dateTime.getBytes(StandardCharsets.UTF_8));
+        byte[] code = Hmac.SHA1.sign(secretKey.getBytes(UTF_8), dateTime.getBytes(UTF_8));
         return HexFormat.of().withUpperCase().formatHex(code);
     }
 

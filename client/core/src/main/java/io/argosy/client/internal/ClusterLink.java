@@ -1,6 +1,7 @@
 package io.argosy.client.internal;
 
 import com.google.protobuf.ByteString;
+import io.argosy.client.internal.FailoverCall.Spec;
 import io.argosy.proto.v1.DescribeClusterResponse;
 import io.argosy.proto.v1.GroupView;
 import io.argosy.wire.batch.CompactBatch;
@@ -29,7 +30,7 @@ public final class ClusterLink implements AutoCloseable {
     private static final long BACKOFF_LAST_MILLIS = 200;
 
     private final ClientSettings settings;
-    private final ClientScheduler timing;
+    private final ClientScheduler scheduler;
     private final RandomGenerator random;
     private final ConnectionPool connections;
     private final LeaderTracker leaders;
@@ -43,11 +44,11 @@ public final class ClusterLink implements AutoCloseable {
      *
      * @param identity the identity for route and leader lookups; producers and consumers have their own
      */
-    public ClusterLink(ClientSettings settings, ClientIdentity identity, ClientEnvironment surroundings) {
+    public ClusterLink(ClientSettings settings, ClientIdentity identity, ClientEnvironment environment) {
         this.settings = settings;
-        this.timing = surroundings.timing();
-        this.random = surroundings.random();
-        this.connections = new ConnectionPool(surroundings.dialer(), this::connectionLost);
+        this.scheduler = environment.timing();
+        this.random = environment.random();
+        this.connections = new ConnectionPool(environment.dialer(), this::connectionLost);
         this.leaders = new LeaderTracker(this, identity);
         this.routes = new RouteCache(this, identity, leaders::learnReplicas);
         every(Duration.ofSeconds(1), connections::retryBroken);
@@ -75,7 +76,7 @@ public final class ClusterLink implements AutoCloseable {
 
     /** Returns the monotonic time in which deadlines are expressed, like {@link System#nanoTime}. */
     public long nanoTime() {
-        return timing.nanoTime();
+        return scheduler.nanoTime();
     }
 
     /** Schedules the task on the timer thread. Returns false, without scheduling it, if the client is closed. */
@@ -88,18 +89,18 @@ public final class ClusterLink implements AutoCloseable {
         if (closed) {
             return false;
         }
-        timing.after(delayNanos, task);
+        scheduler.after(delayNanos, task);
         return true;
     }
 
     /** Schedules the task on the timer thread even if the client is closed, because a caller may await its outcome. */
     void later(long delayNanos, Runnable task) {
-        timing.after(delayNanos, task);
+        scheduler.after(delayNanos, task);
     }
 
     /** Runs the task periodically on the timer thread, until the client is closed or the returned action is run. */
     public Runnable every(Duration period, Runnable task) {
-        return timing.every(period.toNanos(), task);
+        return scheduler.every(period.toNanos(), task);
     }
 
     /**
@@ -113,7 +114,8 @@ public final class ClusterLink implements AutoCloseable {
 
     /** Returns call options with a deadline after the given time. */
     CallOptions endingAfter(Duration time) {
-        return CallOptions.DEFAULT.withDeadline(Deadline.after(time.toNanos(), TimeUnit.NANOSECONDS, timing.ticker()));
+        return CallOptions.DEFAULT.withDeadline(
+                Deadline.after(time.toNanos(), TimeUnit.NANOSECONDS, scheduler.ticker()));
     }
 
     // --- Calls.
@@ -133,12 +135,8 @@ public final class ClusterLink implements AutoCloseable {
             long deadlineNanos,
             Function<R, io.argosy.proto.v2.Status> status,
             ResponseCallback<R> reply) {
-        new FailoverCall<>(
-                        this,
-                        new FailoverCall.Spec<>(target, method, request, caller, what, status),
-                        deadlineNanos,
-                        reply)
-                .attempt();
+        var spec = new Spec<>(target, method, request, caller, what, status);
+        new FailoverCall<>(this, spec, deadlineNanos, reply).attempt();
     }
 
     /** Like {@link #call}, but returns a future that fails for any status other than OK and MULTIPLE_RESULTS. */
@@ -320,6 +318,6 @@ public final class ClusterLink implements AutoCloseable {
     public void close() {
         closed = true;
         connections.close();
-        timing.stop();
+        scheduler.stop();
     }
 }

@@ -91,27 +91,27 @@ public final class FetchStreamClient implements AutoCloseable {
      */
     public synchronized PendingFetch fetch(FetchRequest.Builder request, ResponseCallback<ParsedFetchResponse> reply) {
         long correlation = ++lastCorrelation;
-        PendingFetch ask = new PendingFetch(
+        PendingFetch fetch = new PendingFetch(
                 correlation, request.setCorrelation(correlation).build(), reply);
         if (!closed) {
             if (stream != null && open.isEmpty()) {
                 stream.waitingNanos = link.nanoTime();
             }
-            open.put(correlation, ask);
-            longestWaitNanos = Math.max(longestWaitNanos, TimeUnit.MILLISECONDS.toNanos(ask.request.getWaitMillis()));
+            open.put(correlation, fetch);
+            longestWaitNanos = Math.max(longestWaitNanos, TimeUnit.MILLISECONDS.toNanos(fetch.request.getWaitMillis()));
             if (stream != null) {
-                stream.send(ask);
+                stream.send(fetch);
             } else {
                 openIfDue();
             }
             sweep.within(CHECK_NANOS);
         }
-        return ask;
+        return fetch;
     }
 
     /** Cancels a request. Its reply is not invoked, unless that is already in progress. */
-    public synchronized void forget(PendingFetch ask) {
-        open.remove(ask.correlation);
+    public synchronized void forget(PendingFetch fetch) {
+        open.remove(fetch.correlation);
     }
 
     /** Switches to another replica for a while, because the current one returned corrupt data. */
@@ -212,18 +212,18 @@ public final class FetchStreamClient implements AutoCloseable {
 
     /** Returns the request that the response completes, or empty if it was canceled or is resent to another replica. */
     private synchronized Optional<PendingFetch> answered(Stream from, ParsedFetchResponse answer) {
-        PendingFetch ask = open.get(answer.correlation());
-        if (stream != from || ask == null) {
+        PendingFetch fetch = open.get(answer.correlation());
+        if (stream != from || fetch == null) {
             return Optional.empty();
         }
         from.waitingNanos = link.nanoTime();
         failures = 0;
-        if (answer.code() == Code.HA_NOT_AVAILABLE_VALUE && ++ask.lacking < LACKING_MAX) {
+        if (answer.code() == Code.HA_NOT_AVAILABLE_VALUE && ++fetch.lacking < LACKING_MAX) {
             abandon(from, true, SOON_NANOS);
             return Optional.empty();
         }
         open.remove(answer.correlation());
-        return Optional.of(ask);
+        return Optional.of(fetch);
     }
 
     private synchronized void ended(Stream which, Status status) {
@@ -240,7 +240,7 @@ public final class FetchStreamClient implements AutoCloseable {
                                 + link.notReachable(which.server, status).getMessage());
                 List<PendingFetch> refused = List.copyOf(open.values());
                 open.clear();
-                refused.forEach(ask -> link.later(0, () -> ask.reply.failed(failure)));
+                refused.forEach(fetch -> link.later(0, () -> fetch.reply.failed(failure)));
             }
             default -> {
                 if (!status.isOk()) {
@@ -267,13 +267,13 @@ public final class FetchStreamClient implements AutoCloseable {
             call.start(INBOUND_MESSAGES);
         }
 
-        void send(PendingFetch ask) {
-            call.send(ask.request);
+        void send(PendingFetch fetch) {
+            call.send(fetch.request);
         }
 
         @Override
         public void onResponse(ParsedFetchResponse answer) {
-            FetchStreamClient.this.answered(this, answer).ifPresent(ask -> ask.reply.onResponse(answer));
+            FetchStreamClient.this.answered(this, answer).ifPresent(fetch -> fetch.reply.onResponse(answer));
             call.requestNext();
         }
 

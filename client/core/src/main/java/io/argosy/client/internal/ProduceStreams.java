@@ -1,11 +1,12 @@
 package io.argosy.client.internal;
 
+import static io.argosy.wire.bulk.BulkRpcDescriptors.PRODUCE_CLIENT;
+
 import io.argosy.client.internal.CallFailure.Kind;
 import io.argosy.proto.v1.ProduceOutcome;
 import io.argosy.proto.v1.ProduceResponse;
 import io.argosy.proto.v2.Code;
 import io.argosy.wire.batch.CompactBatchBuilder.SealedBatch;
-import io.argosy.wire.bulk.BulkRpcDescriptors;
 import io.argosy.wire.bulk.InboundProduceRequest;
 import io.argosy.wire.bulk.OutboundProduceRequest;
 import io.grpc.CallOptions;
@@ -329,9 +330,7 @@ public final class ProduceStreams implements AutoCloseable {
         Stream(HostPort server) {
             this.server = server;
             this.call = new GrpcCall<>(
-                    link,
-                    new GrpcCall.Spec<>(server, BulkRpcDescriptors.PRODUCE_CLIENT, CallOptions.DEFAULT, identity),
-                    this);
+                    link, new GrpcCall.Spec<>(server, PRODUCE_CLIENT, CallOptions.DEFAULT, identity), this);
             call.start(Integer.MAX_VALUE);
         }
 

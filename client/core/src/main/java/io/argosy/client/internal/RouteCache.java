@@ -1,5 +1,7 @@
 package io.argosy.client.internal;
 
+import static java.time.Duration.ofNanos;
+
 import io.argosy.proto.v2.Address;
 import io.argosy.proto.v2.MessageQueue;
 import io.argosy.proto.v2.Permission;
@@ -91,9 +93,7 @@ final class RouteCache {
         boolean passes = cause instanceof CallFailure known
                 && known.kind() != CallFailure.Kind.REFUSED
                 && known.kind() != CallFailure.Kind.CLOSED;
-        return passes && leftNanos > 0
-                ? route(topic, Duration.ofNanos(leftNanos))
-                : CompletableFuture.failedFuture(cause);
+        return passes && leftNanos > 0 ? route(topic, ofNanos(leftNanos)) : CompletableFuture.failedFuture(cause);
     }
 
     void listen(Consumer<TopicRoute> listener) {
@@ -197,12 +197,9 @@ final class RouteCache {
             }
             String name = queue.getBroker().getName();
             Permission permission = queue.getPermission();
-            queues.add(new RouteQueue(
-                    topic,
-                    name,
-                    queue.getId(),
-                    permission == Permission.READ || permission == Permission.READ_WRITE,
-                    permission == Permission.WRITE || permission == Permission.READ_WRITE));
+            boolean readable = permission == Permission.READ || permission == Permission.READ_WRITE;
+            boolean writable = permission == Permission.WRITE || permission == Permission.READ_WRITE;
+            queues.add(new RouteQueue(topic, name, queue.getId(), readable, writable));
             if (!replicas.containsKey(name)) {
                 List<HostPort> addresses = new ArrayList<>();
                 for (Address address : queue.getBroker().getEndpoints().getAddressesList()) {

@@ -1,6 +1,7 @@
 package io.argosy.client.internal;
 
 import io.argosy.client.internal.CallFailure.Kind;
+import io.argosy.client.internal.GrpcCall.Spec;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import java.time.Duration;
@@ -29,7 +30,7 @@ public final class ServerStreamingCall<Q, R> implements GrpcCall.Listener<R> {
     private ServerStreamingCall(
             ClusterLink link,
             RequestTarget.Group target,
-            GrpcCall.Spec<Q, R> spec,
+            Spec<Q, R> spec,
             String what,
             ResponseCallback<List<R>> reply) {
         this.link = link;
@@ -65,12 +66,8 @@ public final class ServerStreamingCall<Q, R> implements GrpcCall.Listener<R> {
             link.later(0, () -> reply.failed(failure));
             return Optional.empty();
         }
-        ServerStreamingCall<Q, R> stream = new ServerStreamingCall<>(
-                link,
-                target,
-                new GrpcCall.Spec<>(server.get(), method, link.endingAfter(timeout), identity),
-                what,
-                reply);
+        var spec = new Spec<>(server.get(), method, link.endingAfter(timeout), identity);
+        ServerStreamingCall<Q, R> stream = new ServerStreamingCall<>(link, target, spec, what, reply);
         stream.call.sendOnce(request);
         return Optional.of(stream);
     }

@@ -8,7 +8,7 @@ import io.grpc.stub.MetadataUtils;
 public final class SignedCalls {
 
     private final ClientIdentity identity;
-    private final ChannelFactory dialer;
+    private final ChannelFactory channels;
 
     /**
      * Loads the TLS configuration.
@@ -17,12 +17,12 @@ public final class SignedCalls {
      */
     public SignedCalls(String clientId, ClientSettings settings) {
         this.identity = new ClientIdentity(clientId, settings);
-        this.dialer = new NettyChannelFactory(settings);
+        this.channels = new NettyChannelFactory(settings);
     }
 
     /** Returns a new channel to the server. Each call on it needs a {@link #signature}. */
     public ManagedChannel dial(HostPort server) {
-        return dialer.dial(server);
+        return channels.dial(server);
     }
 
     /** Returns an interceptor that signs the next call. */

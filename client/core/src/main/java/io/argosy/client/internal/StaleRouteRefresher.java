@@ -1,5 +1,7 @@
 package io.argosy.client.internal;
 
+import static io.argosy.client.internal.CallFailure.unwrap;
+
 import io.argosy.proto.v2.Code;
 import java.time.Duration;
 import java.util.Collection;
@@ -72,7 +74,7 @@ public final class StaleRouteRefresher {
     private <R> CompletableFuture<R> retrying(
             Collection<String> topics, int retries, long deadlineNanos, Supplier<CompletableFuture<R>> request) {
         return request.get().exceptionallyCompose(thrown -> {
-            if (!(CallFailure.unwrap(thrown) instanceof CallFailure failure && isIndicatedBy(failure))) {
+            if (!(unwrap(thrown) instanceof CallFailure failure && isIndicatedBy(failure))) {
                 return CompletableFuture.failedFuture(thrown);
             }
             CompletableFuture<Boolean> all = CompletableFuture.completedFuture(true);
@@ -112,9 +114,7 @@ public final class StaleRouteRefresher {
         }
         link.routes().lookUp(topic, LOOKUP_TIMEOUT).whenComplete((route, thrown) -> {
             lookups.remove(topic);
-            boolean rejected = thrown != null
-                    && CallFailure.unwrap(thrown) instanceof CallFailure failure
-                    && failure.isRejection();
+            boolean rejected = thrown != null && unwrap(thrown) instanceof CallFailure failure && failure.isRejection();
             lookup.complete(!rejected && !link.isClosed());
         });
         return lookup;

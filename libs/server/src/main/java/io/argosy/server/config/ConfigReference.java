@@ -9,8 +9,7 @@ public final class ConfigReference {
 
     /** Returns a Markdown table of the keys, in the given order. */
     public static String markdown(List<ConfigKey<?>> keys) {
-        StringBuilder table =
-                new StringBuilder("| Key | Default | Allowed values | Description |\n| --- | --- | --- | --- |\n");
+        var table = new StringBuilder("| Key | Default | Allowed values | Description |\n| --- | --- | --- | --- |\n");
         for (ConfigKey<?> key : keys) {
             table.append("| `")
                     .append(key.name())

@@ -1,5 +1,6 @@
 package io.argosy.server.config;
 
+import io.argosy.server.config.ResolvedConfig.Setting;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -59,7 +60,7 @@ public record ConfigSources(Optional<YamlFile> file, Map<String, String> environ
             file.ifPresent(yaml -> problems.addAll(yaml.flatten(keysByName.keySet(), this::take)));
             readEnvironment();
             flags.forEach(this::readFlag);
-            Map<ConfigKey<?>, ResolvedConfig.Setting> settings = new LinkedHashMap<>();
+            Map<ConfigKey<?>, Setting> settings = new LinkedHashMap<>();
             keysByName.values().forEach(key -> setting(key).ifPresent(setting -> settings.put(key, setting)));
             if (!problems.isEmpty()) {
                 throw new ConfigException(problems);
@@ -107,12 +108,11 @@ public record ConfigSources(Optional<YamlFile> file, Map<String, String> environ
             take(name, new RawValue(flag.substring(equals + 1), "flag --" + name));
         }
 
-        private <T> Optional<ResolvedConfig.Setting> setting(ConfigKey<T> key) {
+        private <T> Optional<Setting> setting(ConfigKey<T> key) {
             RawValue raw = rawByName.get(key.name());
             if (raw != null) {
                 try {
-                    return Optional.of(
-                            new ResolvedConfig.Setting(key.type().read(raw.text()), raw.text(), raw.origin()));
+                    return Optional.of(new Setting(key.type().read(raw.text()), raw.text(), raw.origin()));
                 } catch (IllegalArgumentException e) {
                     problems.add(raw.origin() + ": " + key.name() + ": " + e.getMessage() + " (allowed: "
                             + key.type().allowed() + ")");
@@ -123,8 +123,7 @@ public record ConfigSources(Optional<YamlFile> file, Map<String, String> environ
                 problems.add("key '" + key.name() + "' must be set, in the file, as " + key.variable() + " or with --"
                         + key.name() + "=... (allowed: " + key.type().allowed() + ")");
             }
-            return key.defaultValue()
-                    .map(value -> new ResolvedConfig.Setting(value, key.type().write(value), DEFAULT_ORIGIN));
+            return key.defaultValue().map(value -> new Setting(value, key.type().write(value), DEFAULT_ORIGIN));
         }
 
         private String hint(String name) {

@@ -216,7 +216,7 @@ public final class BrokerGroupForwarder implements AutoCloseable {
      */
     private static final class ResponseRelay extends ClientCall.Listener<ByteString> {
 
-        private final ForwardedCall passing;
+        private final ForwardedCall forwarded;
         private final ClientCall<ByteString, ByteString> onward;
         // Guarded by this, because the client connection and the broker connection run on different threads.
         private boolean answered;
@@ -224,20 +224,20 @@ public final class BrokerGroupForwarder implements AutoCloseable {
         private boolean closed;
         private long reservedBytes;
 
-        ResponseRelay(ForwardedCall passing, ClientCall<ByteString, ByteString> onward) {
-            this.passing = passing;
+        ResponseRelay(ForwardedCall forwarded, ClientCall<ByteString, ByteString> onward) {
+            this.forwarded = forwarded;
             this.onward = onward;
         }
 
         @Override
         public void onMessage(ByteString answer) {
-            passing.call.next(answer);
+            forwarded.call.next(answer);
             releaseMemory();
             synchronized (this) {
                 answered = true;
                 waiting = true;
             }
-            if (passing.call.ready()) {
+            if (forwarded.call.ready()) {
                 readOn();
             }
         }
@@ -273,7 +273,7 @@ public final class BrokerGroupForwarder implements AutoCloseable {
         }
 
         private ByteBudget answerBytes() {
-            return passing.call.responseMemory();
+            return forwarded.call.responseMemory();
         }
 
         @Override
@@ -285,7 +285,7 @@ public final class BrokerGroupForwarder implements AutoCloseable {
                 closed = true;
             }
             releaseMemory();
-            passing.ended(status, any);
+            forwarded.ended(status, any);
         }
     }
 }

@@ -1,5 +1,7 @@
 package io.argosy.server.listener;
 
+import static io.grpc.netty.shaded.io.netty.channel.ChannelOption.RECVBUF_ALLOCATOR;
+
 import io.argosy.wire.grpc.NetworkBuffers;
 import io.argosy.wire.grpc.PeerEndpoints;
 import io.grpc.BindableService;
@@ -10,7 +12,6 @@ import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
-import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Error;
 import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Exception;
 import java.net.InetSocketAddress;
@@ -114,9 +115,7 @@ public final class ClientListenerFactory {
         return GzipRequestDecompressor.install(NetworkBuffers.configure(NettyServerBuilder.forAddress(listen)))
                 .directExecutor()
                 .protocolNegotiator(new ClientProtocolNegotiator(tls, limits, second))
-                .withOption(
-                        ChannelOption.RECVBUF_ALLOCATOR,
-                        new ConnectionAcceptThrottle(limits.connections()::checkedCount))
+                .withOption(RECVBUF_ALLOCATOR, new ConnectionAcceptThrottle(limits.connections()::checkedCount))
                 .addTransportFilter(new ConnectionLifecycleFilter(tls))
                 .intercept(new CertificateUserInterceptor())
                 .flowControlWindow(RequestFlowController.WINDOW_BYTES)

@@ -1,10 +1,13 @@
 package io.argosy.server.listener;
 
+import static io.argosy.server.listener.ConnectionLifecycleFilter.issuedMillis;
+import static java.util.Objects.requireNonNull;
+
 import io.argosy.wire.grpc.Http2FrameSizeUpgrade;
 import io.argosy.wire.tls.TlsDetector;
 import io.grpc.netty.shaded.io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.grpc.netty.shaded.io.grpc.netty.InternalProtocolNegotiationEvent;
-import io.grpc.netty.shaded.io.grpc.netty.InternalProtocolNegotiator;
+import io.grpc.netty.shaded.io.grpc.netty.InternalProtocolNegotiator.ProtocolNegotiator;
 import io.grpc.netty.shaded.io.grpc.netty.InternalProtocolNegotiators;
 import io.grpc.netty.shaded.io.grpc.netty.ProtocolNegotiationEvent;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
@@ -18,7 +21,6 @@ import io.grpc.netty.shaded.io.netty.handler.ssl.SslHandler;
 import io.grpc.netty.shaded.io.netty.util.AsciiString;
 import io.grpc.netty.shaded.io.netty.util.concurrent.Future;
 import java.net.SocketAddress;
-import java.util.Objects;
 import java.util.Optional;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
@@ -27,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * Detects whether a new client connection uses TLS or plaintext, and gRPC or remoting, and installs the matching
  * handlers. It also rejects connections that exceed the limits.
  */
-final class ClientProtocolNegotiator implements InternalProtocolNegotiator.ProtocolNegotiator {
+final class ClientProtocolNegotiator implements ProtocolNegotiator {
 
     private static final String TLS_ONLY =
             "this port accepts only TLS: switch TLS on in the client. client.tls is 'required' on the server";
@@ -35,8 +37,7 @@ final class ClientProtocolNegotiator implements InternalProtocolNegotiator.Proto
     private final ClientPortTls serverTls;
     private final ClientLimits limits;
     private final Optional<NonGrpcProtocol> second;
-    private final InternalProtocolNegotiator.ProtocolNegotiator plaintext =
-            InternalProtocolNegotiators.serverPlaintext();
+    private final ProtocolNegotiator plaintext = InternalProtocolNegotiators.serverPlaintext();
 
     /** @param second the protocol for clients that do not use gRPC */
     ClientProtocolNegotiator(ClientPortTls serverTls, ClientLimits limits, Optional<NonGrpcProtocol> second) {
@@ -140,7 +141,7 @@ final class ClientProtocolNegotiator implements InternalProtocolNegotiator.Proto
             } else if (!encrypted && serverTls.isRequired()) {
                 reject(channel, false, serverTls.context(), TLS_ONLY);
             } else {
-                InternalProtocolNegotiator.ProtocolNegotiator way =
+                ProtocolNegotiator way =
                         encrypted ? InternalProtocolNegotiators.serverTls(serverTls.context()) : plaintext;
                 if (encrypted && second.isPresent()) {
                     channel.pipeline().addAfter(channel.name(), null, new HelloLook(way));
@@ -183,9 +184,9 @@ final class ClientProtocolNegotiator implements InternalProtocolNegotiator.Proto
          */
         private final class HelloLook extends SslClientHelloHandler<Boolean> {
 
-            private final InternalProtocolNegotiator.ProtocolNegotiator grpcWay;
+            private final ProtocolNegotiator grpcWay;
 
-            HelloLook(InternalProtocolNegotiator.ProtocolNegotiator grpcWay) {
+            HelloLook(ProtocolNegotiator grpcWay) {
                 this.grpcWay = grpcWay;
             }
 
@@ -205,11 +206,8 @@ final class ClientProtocolNegotiator implements InternalProtocolNegotiator.Proto
                     var unused = tls.handshakeFuture().addListener(done -> {
                         if (done.isSuccess()) {
                             SSLSession session = tls.engine().getSession();
-                            connection.identify(
-                                    serverTls.user(session).orElse(""),
-                                    ConnectionLifecycleFilter.issuedMillis(session),
-                                    false,
-                                    false);
+                            String certificateUser = serverTls.user(session).orElse("");
+                            connection.identify(certificateUser, issuedMillis(session), false, false);
                         }
                     });
                 }
@@ -220,9 +218,7 @@ final class ClientProtocolNegotiator implements InternalProtocolNegotiator.Proto
         @Override
         protected ProtocolNegotiationEvent onNegotiation(ProtocolNegotiationEvent event) {
             ClientConnection connection = new ClientConnection(
-                    limits,
-                    RequestFlowController.install(grpcHandler, limits),
-                    Objects.requireNonNull(largeFrames)::enable);
+                    limits, RequestFlowController.install(grpcHandler, limits), requireNonNull(largeFrames)::enable);
             return InternalProtocolNegotiationEvent.withAttributes(
                     event,
                     InternalProtocolNegotiationEvent.getAttributes(event).toBuilder()

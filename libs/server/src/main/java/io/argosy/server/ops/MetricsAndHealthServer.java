@@ -93,11 +93,8 @@ public final class MetricsAndHealthServer implements AutoCloseable {
     private static void answerReadiness(HttpExchange exchange, ReadinessChecks readiness) throws IOException {
         Map<String, String> problems = readiness.problems();
         boolean ready = problems.isEmpty();
-        answer(
-                exchange,
-                ready ? 200 : 503,
-                PLAIN_TEXT,
-                (ready ? "ready\n" : lines(problems)) + lines(readiness.notes()));
+        String body = (ready ? "ready\n" : lines(problems)) + lines(readiness.notes());
+        answer(exchange, ready ? 200 : 503, PLAIN_TEXT, body);
     }
 
     private static String lines(Map<String, String> texts) {

@@ -1,7 +1,8 @@
 package io.argosy.server.remoting;
 
+import static io.grpc.netty.shaded.io.netty.buffer.Unpooled.wrappedBuffer;
+
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
-import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import java.util.ArrayList;
 import java.util.List;
@@ -87,8 +88,7 @@ final class FrameWriter {
             written.add(each.written);
             buffer.writeBytes(each.frame.encodeHead());
             if (each.frame.body().size() >= BUFFER_BYTES) {
-                buffer = Unpooled.wrappedBuffer(
-                        buffer, Unpooled.wrappedBuffer(each.frame.body().asReadOnlyByteBuffer()));
+                buffer = wrappedBuffer(buffer, wrappedBuffer(each.frame.body().asReadOnlyByteBuffer()));
             } else if (!each.frame.body().isEmpty()) {
                 buffer.writeBytes(each.frame.body().asReadOnlyByteBuffer());
             }

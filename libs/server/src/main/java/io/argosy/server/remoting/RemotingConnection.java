@@ -514,11 +514,9 @@ public final class RemotingConnection extends ByteToMessageDecoder
 
     /** Creates an in-process call, which the caller must start. */
     public InProcessServerCall newCall(MethodDescriptor<?, ?> method, InProcessServerCall.ResponseListener answers) {
+        var attributes = connection.attributes(context().channel().remoteAddress());
         return new InProcessServerCall(
-                clients.method(method),
-                connection.attributes(context().channel().remoteAddress()),
-                context().executor(),
-                answers);
+                clients.method(method), attributes, context().executor(), answers);
     }
 
     /** Returns whether the port is stopping. The connection then closes when all requests are answered. */

@@ -58,17 +58,17 @@ public final class RemotingDispatcher implements NonGrpcProtocol {
             Supplier<ServerServiceDefinition> operators,
             Supplier<Optional<String>> closed) {}
 
-    private final Dependencies parts;
+    private final Dependencies dependencies;
     private final Optional<BrokerExtension> broker;
     private final RequestAuthenticator authenticator;
     private final Map<RequestCode, Consumer<RemotingRequest>> handlers = new EnumMap<>(RequestCode.class);
 
     /** @param broker empty for a name server */
-    public RemotingDispatcher(Dependencies parts, Optional<BrokerExtension> broker) {
-        this.parts = parts;
+    public RemotingDispatcher(Dependencies dependencies, Optional<BrokerExtension> broker) {
+        this.dependencies = dependencies;
         this.broker = broker;
-        authenticator = new RequestAuthenticator(parts.keys, parts.clock);
-        RemotingRouteHandler routes = new RemotingRouteHandler(parts.routes, parts.keys);
+        authenticator = new RequestAuthenticator(dependencies.keys, dependencies.clock);
+        RemotingRouteHandler routes = new RemotingRouteHandler(dependencies.routes, dependencies.keys);
         handlers.put(RequestCode.GET_ROUTE, routes::route);
         handlers.put(RequestCode.GET_CLUSTER_INFO, routes::brokers);
         handlers.put(RequestCode.LIST_SYSTEM_TOPICS, RemotingRouteHandler::systemTopics);
@@ -95,7 +95,7 @@ public final class RemotingDispatcher implements NonGrpcProtocol {
     }
 
     Namespaces namespaces() {
-        return parts.namespaces.get();
+        return dependencies.namespaces.get();
     }
 
     private Optional<String> closed() {
@@ -145,12 +145,12 @@ public final class RemotingDispatcher implements NonGrpcProtocol {
 
     /** Returns whether access control is enabled, either enforcing permissions or only logging violations. */
     boolean needsKeys() {
-        return parts.keys.checksRoutes();
+        return dependencies.keys.checksRoutes();
     }
 
     @SuppressWarnings("unchecked") // All services of the port have bytes as requests and responses.
     ServerMethodDefinition<ByteString, ByteString> method(MethodDescriptor<?, ?> method) {
-        for (ServerServiceDefinition service : parts.services) {
+        for (ServerServiceDefinition service : dependencies.services) {
             ServerMethodDefinition<?, ?> found = service.getMethod(method.getFullMethodName());
             if (found != null) {
                 return (ServerMethodDefinition<ByteString, ByteString>) found;
@@ -168,7 +168,7 @@ public final class RemotingDispatcher implements NonGrpcProtocol {
         headers.put(ClientHeaders.CLIENT_ID, clientId);
         headers.put(ClientHeaders.LANGUAGE, ClientLanguages.name(request.frame.language()));
         headers.put(ClientHeaders.CLIENT_VERSION, ClientLanguages.version(request.frame.version()));
-        headers.put(ClientHeaders.BEGAN_MILLIS, parts.clock.millis());
+        headers.put(ClientHeaders.BEGAN_MILLIS, dependencies.clock.millis());
         headers.put(
                 ClientHeaders.REMOTE,
                 Boolean.toString(request.connection.client().isRemoteHost()));

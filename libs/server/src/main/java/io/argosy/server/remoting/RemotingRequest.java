@@ -1,5 +1,8 @@
 package io.argosy.server.remoting;
 
+import static io.argosy.server.remoting.RemotingResponseCode.NOT_FOUND;
+import static io.argosy.server.remoting.RemotingResponseCode.SUCCESS;
+
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import io.argosy.proto.v2.Resource;
@@ -170,20 +173,18 @@ public final class RemotingRequest {
     }
 
     public void done(Map<String, String> fields) {
-        respond(RemotingResponseCode.SUCCESS, "", fields, ByteString.EMPTY);
+        respond(SUCCESS, "", fields, ByteString.EMPTY);
     }
 
     public void done(String body) {
-        respond(RemotingResponseCode.SUCCESS, "", Map.of(), ByteString.copyFromUtf8(body));
+        respond(SUCCESS, "", Map.of(), ByteString.copyFromUtf8(body));
     }
 
     public void respond(int code, String why, Map<String, String> fields, ByteString body) {
         if (!answered.compareAndSet(false, true)) {
             return;
         }
-        if (RequestCode.GET_COMMITTED_OFFSET.matches(frame)
-                && code != RemotingResponseCode.SUCCESS
-                && code != RemotingResponseCode.NOT_FOUND) {
+        if (RequestCode.GET_COMMITTED_OFFSET.matches(frame) && code != SUCCESS && code != NOT_FOUND) {
             // Clients up to 4.9.8 treat any error as "no offset", and would skip unread messages.
             log.debug(
                     "cannot return the committed offset to a remoting consumer group={} address={} reason={}",
@@ -191,15 +192,13 @@ public final class RemotingRequest {
                     address(),
                     why);
             if (ClientLanguages.failsWithoutField(frame.language())) {
-                connection.answer(this, frame.answer(RemotingResponseCode.SUCCESS, why, Map.of(), ByteString.EMPTY));
+                connection.answer(this, frame.answer(SUCCESS, why, Map.of(), ByteString.EMPTY));
             } else if (ClientLanguages.isCpp(frame.language())) {
-                connection.answer(
-                        this,
-                        frame.answer(RemotingResponseCode.SUCCESS, why, CPP_OFFSET_QUERY_FAILED, ByteString.EMPTY));
+                connection.answer(this, frame.answer(SUCCESS, why, CPP_OFFSET_QUERY_FAILED, ByteString.EMPTY));
             } else {
                 connection.end();
             }
-        } else if (code != RemotingResponseCode.SUCCESS && GoClientQuirks.ignoresResponseCode(frame)) {
+        } else if (code != SUCCESS && GoClientQuirks.ignoresResponseCode(frame)) {
             log.debug(
                     "a failed request of a Go client gets no response code={} address={} reason={}",
                     frame.code(),

@@ -2,6 +2,7 @@ package io.argosy.server.remoting;
 
 import io.argosy.server.remoting.RemotingAuditLog.Event;
 import io.argosy.server.remoting.RemotingAuditLog.Kind;
+import io.argosy.server.remoting.RemotingResponseCode.RejectedException;
 
 /**
  * Writes the audit events of remoting requests. A request that calls the admin service is recorded by that service
@@ -25,10 +26,9 @@ public record RemotingRequestAuditor(RemotingAuditLog audit) {
     }
 
     /** Records that the user lacks a permission, and returns the error for the client. */
-    public RemotingResponseCode.RejectedException denied(
-            RemotingRequest request, String action, String resource, String why) {
+    public RejectedException denied(RemotingRequest request, String action, String resource, String why) {
         record(Kind.REFUSAL, request.user, request, action, resource, why);
-        return new RemotingResponseCode.RejectedException(RemotingResponseCode.NO_PERMISSION, why);
+        return new RejectedException(RemotingResponseCode.NO_PERMISSION, why);
     }
 
     void failedLogin(RemotingRequest request, String accessKey, String why) {

@@ -1,6 +1,7 @@
 package io.argosy.server.remoting;
 
-import io.argosy.proto.v2.MessagingServiceGrpc;
+import static io.argosy.proto.v2.MessagingServiceGrpc.getQueryRouteMethod;
+
 import io.argosy.proto.v2.Permission;
 import io.argosy.proto.v2.QueryRouteRequest;
 import io.argosy.wire.name.HostPortFormat;
@@ -144,13 +145,12 @@ public final class RemotingRouteHandler {
         // Make a gRPC route query only to check the permission. The route that it returns is not used, because remoting
         // clients need another format.
         var query = QueryRouteRequest.newBuilder().setTopic(RemotingRequest.resource(topic));
-        request.call(
-                MessagingServiceGrpc.getQueryRouteMethod(), request.clientId(""), query.build(), TIMEOUT, response -> {
-                    switch (response.getStatus().getCode()) {
-                        case OK, TOPIC_NOT_FOUND, ILLEGAL_TOPIC -> action.run();
-                        default -> request.respondWith(response.getStatus());
-                    }
-                });
+        request.call(getQueryRouteMethod(), request.clientId(""), query.build(), TIMEOUT, response -> {
+            switch (response.getStatus().getCode()) {
+                case OK, TOPIC_NOT_FOUND, ILLEGAL_TOPIC -> action.run();
+                default -> request.respondWith(response.getStatus());
+            }
+        });
     }
 
     private void sendRoute(RemotingRequest request, String topic) {

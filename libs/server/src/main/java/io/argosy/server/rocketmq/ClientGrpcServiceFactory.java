@@ -1,8 +1,10 @@
 package io.argosy.server.rocketmq;
 
+import static io.argosy.proto.v2.MessagingServiceGrpc.getTelemetryMethod;
+
 import com.google.protobuf.ByteString;
 import io.argosy.proto.v2.Code;
-import io.argosy.proto.v2.MessagingServiceGrpc;
+import io.argosy.proto.v2.MessagingServiceGrpc.MessagingServiceImplBase;
 import io.argosy.proto.v2.Status;
 import io.argosy.server.listener.ClientListenerFactory;
 import io.argosy.wire.grpc.MarshallerOverrides;
@@ -70,10 +72,7 @@ public final class ClientGrpcServiceFactory {
      */
     public ServerServiceDefinition messagingService(
             Consumer<IncomingCall> calls, ServerCallHandler<ByteString, ByteString> telemetry) {
-        return service(
-                new MessagingServiceGrpc.MessagingServiceImplBase() {},
-                calls,
-                Map.of(MessagingServiceGrpc.getTelemetryMethod(), telemetry));
+        return service(new MessagingServiceImplBase() {}, calls, Map.of(getTelemetryMethod(), telemetry));
     }
 
     /**
@@ -107,8 +106,7 @@ public final class ClientGrpcServiceFactory {
             Metadata metadata) {
         ClientHeaders headers = ClientHeaders.of(metadata);
         HeaderAuthResult admission = admissions.apply(method, headers);
-        IncomingCall incoming =
-                new IncomingCall(call, method, headers, admission, ClientCallDeadline.now(nanoClock), clock);
+        var incoming = new IncomingCall(call, method, headers, admission, ClientCallDeadline.now(nanoClock), clock);
         incoming.opened();
         // Request two messages in order to detect a second one, which is an error.
         call.request(2);

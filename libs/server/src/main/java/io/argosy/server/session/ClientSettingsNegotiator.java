@@ -1,5 +1,7 @@
 package io.argosy.server.session;
 
+import static io.argosy.wire.protocol.LargeReceivePolicy.ANNOUNCED_BATCH_SIZE;
+
 import io.argosy.proto.v2.ClientType;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.CustomizedBackoff;
@@ -114,9 +116,7 @@ public final class ClientSettingsNegotiator {
                 // retry a failed message locally and block the other messages that it has received.
                 .setFifo(false)
                 .setReceiveBatchSize(
-                        LargeReceivePolicy.isOfferedTo(client)
-                                ? LargeReceivePolicy.ANNOUNCED_BATCH_SIZE
-                                : own.receiveBatchSize())
+                        LargeReceivePolicy.isOfferedTo(client) ? ANNOUNCED_BATCH_SIZE : own.receiveBatchSize())
                 .setLongPollingTimeout(ProtoTimes.toProto(own.longPolling()));
         RetryPolicy.Builder backoff = RetryPolicy.newBuilder().setMaxAttempts(own.deliveryAttempts());
         if (client.node()) {

@@ -73,15 +73,9 @@ public record ClientSettingsPolicy(
     public ClientSettingsPolicy withRedelivery(int attempts, List<Duration> delays) {
         Duration first = delays.get(0);
         Duration last = delays.get(delays.size() - 1);
+        var retryBackoff = new Exponential(first, last.compareTo(first) > 0 ? last : first, 2);
         return new ClientSettingsPolicy(
-                bodyBytesMax,
-                sendAttempts,
-                sendBackoff,
-                receiveBatchSize,
-                longPolling,
-                attempts,
-                delays,
-                new Exponential(first, last.compareTo(first) > 0 ? last : first, 2));
+                bodyBytesMax, sendAttempts, sendBackoff, receiveBatchSize, longPolling, attempts, delays, retryBackoff);
     }
 
     /** An exponential backoff: {@code min(initial * multiplier^n, max)}. */

@@ -10,6 +10,7 @@ import io.argosy.proto.v2.Settings;
 import io.argosy.proto.v2.TelemetryCommand;
 import io.argosy.server.listener.ClientConnection;
 import io.argosy.server.session.ClientActivityListener.TopicSubscription;
+import io.argosy.server.session.ClientSessionAuthorizer.AccessClaim;
 import io.argosy.server.session.ClientSettingsNegotiator.Outcome;
 import io.argosy.wire.grpc.ProtobufFieldLimit;
 import io.argosy.wire.name.Namespaces;
@@ -136,7 +137,7 @@ public final class TelemetryStreamHandler implements ServerCallHandler<ByteStrin
         return streams.values().stream()
                 .flatMap(List::stream)
                 .flatMap(stream -> stream.claim.stream())
-                .map(ClientSessionAuthorizer.AccessClaim::writes)
+                .map(AccessClaim::writes)
                 .distinct()
                 .flatMap(List::stream)
                 .collect(Collectors.toSet());
@@ -166,8 +167,7 @@ public final class TelemetryStreamHandler implements ServerCallHandler<ByteStrin
     }
 
     @Override
-    public OfferResult offer(
-            String client, String user, TelemetryCommand command, ClientSessionAuthorizer.AccessClaim needs) {
+    public OfferResult offer(String client, String user, TelemetryCommand command, AccessClaim needs) {
         return newest(client)
                 .filter(stream -> stream.may(needs))
                 .map(stream -> stream.offer(command))
@@ -190,7 +190,7 @@ public final class TelemetryStreamHandler implements ServerCallHandler<ByteStrin
      * send, if any.
      */
     public Optional<io.argosy.proto.v2.Status> problem(
-            ClientHeaders headers, ClientConnection connection, ClientSessionAuthorizer.AccessClaim claim) {
+            ClientHeaders headers, ClientConnection connection, AccessClaim claim) {
         return gate.problem(headers, connection, claim).or(() -> connectionProblem(headers, connection));
     }
 
@@ -343,7 +343,7 @@ public final class TelemetryStreamHandler implements ServerCallHandler<ByteStrin
 
         private boolean readWhenReady;
         /** The access that the client declared, or empty until its settings are accepted. */
-        private volatile Optional<ClientSessionAuthorizer.AccessClaim> claim = Optional.empty();
+        private volatile Optional<AccessClaim> claim = Optional.empty();
         /**
          * The namespace that the client declared. {@code apart} is the isolated namespace that it resolved to at the
          * time.
@@ -371,10 +371,10 @@ public final class TelemetryStreamHandler implements ServerCallHandler<ByteStrin
                 memory = Optional.of(new TelemetryMemoryReservation(
                         connection.shareOf(connection.limits().sessions(), user)));
             }
-            return reserve(ClientSessionAuthorizer.AccessClaim.ofGroup(""));
+            return reserve(AccessClaim.ofGroup(""));
         }
 
-        private boolean reserve(ClientSessionAuthorizer.AccessClaim said) {
+        private boolean reserve(AccessClaim said) {
             boolean fits = memory.map(charged -> charged.reserve(said)).orElse(true);
             if (!fits) {
                 close(Status.RESOURCE_EXHAUSTED.withDescription(TelemetryMemoryReservation.EXHAUSTED));
@@ -502,7 +502,7 @@ public final class TelemetryStreamHandler implements ServerCallHandler<ByteStrin
                         .setStatus(Statuses.OK)
                         .setSettings(withNamesOf(told, accepted.settings()))
                         .build();
-                ClientSessionAuthorizer.AccessClaim said = ClientSessionAuthorizer.AccessClaim.of(sent);
+                AccessClaim said = AccessClaim.of(sent);
                 Optional<io.argosy.proto.v2.Status> problem =
                         gate.problem(headers, connection, said).or(() -> gate.connectionProblem(headers, connection));
                 if (problem.isPresent()) {
@@ -519,7 +519,7 @@ public final class TelemetryStreamHandler implements ServerCallHandler<ByteStrin
             }
         }
 
-        private void admit(ClientSessionAuthorizer.AccessClaim said, Settings sent, TelemetryCommand answered) {
+        private void admit(AccessClaim said, Settings sent, TelemetryCommand answered) {
             claim = Optional.of(said);
             String client = key(headers);
             refused.forget(client);
@@ -533,11 +533,10 @@ public final class TelemetryStreamHandler implements ServerCallHandler<ByteStrin
                         ClientKind.ofNumber(sent.getClientTypeValue()).orElseThrow(),
                         sent.getSubscription().getGroup().getName());
                 sightings.subscribed(client, subscriptions(sent));
-                sightings.publishes(
-                        client,
-                        sent.getPublishing().getTopicsList().stream()
-                                .map(Resource::getName)
-                                .toList());
+                List<String> topicNames = sent.getPublishing().getTopicsList().stream()
+                        .map(Resource::getName)
+                        .toList();
+                sightings.publishes(client, topicNames);
                 sightings.described(client, ClientLibraryInfo.of(headers, call.getAttributes(), namespace));
                 registerAs(client);
             }
@@ -585,7 +584,7 @@ public final class TelemetryStreamHandler implements ServerCallHandler<ByteStrin
             };
         }
 
-        boolean may(ClientSessionAuthorizer.AccessClaim needs) {
+        boolean may(AccessClaim needs) {
             return gate.problem(headers, connection, needs).isEmpty();
         }
 

@@ -48,11 +48,11 @@ public final class AccessTable {
         private final Set<AccessPermission> exact = new HashSet<>();
         private final List<AccessPermission> prefixes = new ArrayList<>();
 
-        void add(AccessPermission right) {
-            if (right.prefix()) {
-                prefixes.add(right);
+        void add(AccessPermission permission) {
+            if (permission.prefix()) {
+                prefixes.add(permission);
             } else {
-                exact.add(right);
+                exact.add(permission);
             }
         }
 
@@ -63,7 +63,7 @@ public final class AccessTable {
             return wanted.stronger()
                     .filter(exact::contains)
                     .or(() -> prefixes.stream()
-                            .filter(right -> right.implies(wanted))
+                            .filter(permission -> permission.implies(wanted))
                             .findFirst());
         }
     }
@@ -120,7 +120,7 @@ public final class AccessTable {
             Optional<PermissionSet> holder = grant.getUser().equals(EVERYONE)
                     ? Optional.of(everyone)
                     : Optional.ofNullable(accounts.get(grant.getUser())).map(Account::granted);
-            right(grant).ifPresent(right -> holder.ifPresent(granted -> granted.add(right)));
+            right(grant).ifPresent(permission -> holder.ifPresent(granted -> granted.add(permission)));
         }
         return new AccessTable(
                 settings.getAccess(),
@@ -322,10 +322,13 @@ public final class AccessTable {
         if (account.superuser) {
             return Optional.of(user + " is a superuser");
         }
-        return account.granted.covering(wanted).map(right -> user + ' ' + right).or(() -> ofEveryone(wanted));
+        return account.granted
+                .covering(wanted)
+                .map(permission -> user + ' ' + permission)
+                .or(() -> ofEveryone(wanted));
     }
 
     private Optional<String> ofEveryone(AccessPermission wanted) {
-        return everyone.covering(wanted).map(right -> EVERYONE + " " + right);
+        return everyone.covering(wanted).map(permission -> EVERYONE + " " + permission);
     }
 }

@@ -1,7 +1,9 @@
 package io.argosy.wire.access;
 
-import io.argosy.wire.auth.Hmac;
-import java.nio.charset.StandardCharsets;
+import static io.argosy.wire.auth.Hmac.SHA1;
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.security.MessageDigest;
 import java.util.Base64;
 import java.util.HexFormat;
@@ -38,14 +40,12 @@ record RequestSignature(String accessKey, String hex) {
     }
 
     boolean matches(byte[] secret, String signed) {
-        String expected = HexFormat.of().formatHex(Hmac.SHA1.sign(secret, signed.getBytes(StandardCharsets.UTF_8)));
-        return MessageDigest.isEqual(
-                expected.getBytes(StandardCharsets.US_ASCII), hex.getBytes(StandardCharsets.UTF_8));
+        String expected = HexFormat.of().formatHex(SHA1.sign(secret, signed.getBytes(UTF_8)));
+        return MessageDigest.isEqual(expected.getBytes(US_ASCII), hex.getBytes(UTF_8));
     }
 
     /** Verifies the Base64-encoded signature of a remoting request. */
     static boolean matches(byte[] secret, byte[] signed, String base64) {
-        return MessageDigest.isEqual(
-                Base64.getEncoder().encode(Hmac.SHA1.sign(secret, signed)), base64.getBytes(StandardCharsets.UTF_8));
+        return MessageDigest.isEqual(Base64.getEncoder().encode(SHA1.sign(secret, signed)), base64.getBytes(UTF_8));
     }
 }

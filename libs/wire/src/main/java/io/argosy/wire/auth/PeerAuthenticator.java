@@ -1,5 +1,7 @@
 package io.argosy.wire.auth;
 
+import static io.grpc.Grpc.TRANSPORT_ATTR_REMOTE_ADDR;
+
 import com.google.protobuf.ByteString;
 import io.argosy.proto.v1.AuthBeginRequest;
 import io.argosy.proto.v1.AuthBeginResponse;
@@ -13,7 +15,6 @@ import io.argosy.wire.tls.PeerTls;
 import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.Contexts;
-import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
@@ -117,8 +118,7 @@ public final class PeerAuthenticator {
     private final class SessionFilter extends ServerTransportFilter {
         @Override
         public Attributes transportReady(Attributes attributes) {
-            PeerAuthSession session =
-                    new PeerAuthSession(PeerTls.closerOf(attributes), () -> PeerTls.authenticated(attributes));
+            var session = new PeerAuthSession(PeerTls.closerOf(attributes), () -> PeerTls.authenticated(attributes));
             sessions.add(session);
             return attributes.toBuilder().set(SESSION, session).build();
         }
@@ -136,7 +136,7 @@ public final class PeerAuthenticator {
             if (session.gaveUp()) {
                 // A caller that detects a different secret on this server disconnects without finishing.
                 refusals.rejected(
-                        attributes.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR),
+                        attributes.get(TRANSPORT_ATTR_REMOTE_ADDR),
                         "it disconnected while authenticating: it may have a different cluster secret");
             }
         }
@@ -151,8 +151,7 @@ public final class PeerAuthenticator {
             if (session == null) {
                 throw new IllegalStateException("the listener lacks the session filter");
             }
-            Context context =
-                    Context.current().withValue(REMOTE_ADDRESS, attributes.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
+            Context context = Context.current().withValue(REMOTE_ADDRESS, attributes.get(TRANSPORT_ATTR_REMOTE_ADDR));
             if (PeerAuthGrpc.SERVICE_NAME.equals(call.getMethodDescriptor().getServiceName())) {
                 return Contexts.interceptCall(context.withValue(CALL_SESSION, session), call, headers, next);
             }

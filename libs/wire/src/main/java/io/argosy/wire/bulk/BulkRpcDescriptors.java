@@ -1,7 +1,9 @@
 package io.argosy.wire.bulk;
 
-import io.argosy.proto.v1.BulkGrpc;
+import static io.argosy.proto.v1.BulkGrpc.getProduceMethod;
+
 import io.argosy.proto.v1.ProduceResponse;
+import io.argosy.wire.bulk.OutboundProduceRequest.Marshaller;
 import io.argosy.wire.grpc.IncomingMarshaller;
 import io.grpc.MethodDescriptor;
 
@@ -10,16 +12,14 @@ public final class BulkRpcDescriptors {
 
     /** The client's descriptor of the {@code Produce} method. */
     public static final MethodDescriptor<OutboundProduceRequest, ProduceResponse> PRODUCE_CLIENT =
-            BulkGrpc.getProduceMethod().toBuilder(
-                            new OutboundProduceRequest.Marshaller(),
-                            BulkGrpc.getProduceMethod().getResponseMarshaller())
+            getProduceMethod().toBuilder(new Marshaller(), getProduceMethod().getResponseMarshaller())
                     .build();
 
     /** The broker's descriptor of the {@code Produce} method. */
     public static final MethodDescriptor<InboundProduceRequest, ProduceResponse> PRODUCE_SERVER =
-            BulkGrpc.getProduceMethod().toBuilder(
+            getProduceMethod().toBuilder(
                             new IncomingMarshaller<>(InboundProduceRequest::read),
-                            BulkGrpc.getProduceMethod().getResponseMarshaller())
+                            getProduceMethod().getResponseMarshaller())
                     .build();
 
     private BulkRpcDescriptors() {}

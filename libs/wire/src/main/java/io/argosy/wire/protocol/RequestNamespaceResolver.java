@@ -78,11 +78,13 @@ public final class RequestNamespaceResolver {
     /** Qualifies the names in a parsed request. */
     @SuppressWarnings("unchecked") // A builder returns the type of the message that it was created from.
     public static <M extends Message> Qualified<M> in(M request, String header, Namespaces namespaces) {
-        NameRewriter walk = new NameRewriter(header, namespaces);
+        NameRewriter rewriter = new NameRewriter(header, namespaces);
         Message.Builder named = request.toBuilder();
-        walk.through(named);
+        rewriter.through(named);
         return new Qualified<>(
-                walk.changed ? (M) named.build() : request, namespaces.isolated(walk.namespace), walk.ofSeveral);
+                rewriter.changed ? (M) named.build() : request,
+                namespaces.isolated(rewriter.namespace),
+                rewriter.ofSeveral);
     }
 
     /**
@@ -90,9 +92,9 @@ public final class RequestNamespaceResolver {
      * none.
      */
     public static String namespace(Message request, String header) {
-        NameRewriter walk = new NameRewriter(header, Namespaces.NONE);
-        walk.through(request.toBuilder());
-        return walk.namespace;
+        NameRewriter rewriter = new NameRewriter(header, Namespaces.NONE);
+        rewriter.through(request.toBuilder());
+        return rewriter.namespace;
     }
 
     /**

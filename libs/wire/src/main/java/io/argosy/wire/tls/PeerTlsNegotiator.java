@@ -1,11 +1,13 @@
 package io.argosy.wire.tls;
 
+import static io.grpc.netty.shaded.io.grpc.netty.InternalProtocolNegotiators.serverTls;
+
 import io.argosy.wire.grpc.Http2FrameSizeUpgrade;
+import io.argosy.wire.tls.PreAuthConnectionLimiter.ConnectionGuard;
 import io.grpc.Attributes;
 import io.grpc.netty.shaded.io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.grpc.netty.shaded.io.grpc.netty.InternalProtocolNegotiationEvent;
 import io.grpc.netty.shaded.io.grpc.netty.InternalProtocolNegotiator;
-import io.grpc.netty.shaded.io.grpc.netty.InternalProtocolNegotiators;
 import io.grpc.netty.shaded.io.grpc.netty.ProtocolNegotiationEvent;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
@@ -33,8 +35,7 @@ final class PeerTlsNegotiator implements InternalProtocolNegotiator.ProtocolNego
 
     private static final int REASON_CHARS_MAX = 300;
 
-    private static final Attributes.Key<PreAuthConnectionLimiter.ConnectionGuard> CALLER =
-            Attributes.Key.create("argosy-peer");
+    private static final Attributes.Key<ConnectionGuard> CALLER = Attributes.Key.create("argosy-peer");
     private static final Attributes.Key<Http2FrameSizeUpgrade> LARGE_FRAMES =
             Attributes.Key.create("argosy-large-frames");
 
@@ -67,8 +68,8 @@ final class PeerTlsNegotiator implements InternalProtocolNegotiator.ProtocolNego
         Objects.requireNonNull(attributes.get(LARGE_FRAMES)).enable();
     }
 
-    private static PreAuthConnectionLimiter.ConnectionGuard callerOf(Attributes attributes) {
-        PreAuthConnectionLimiter.ConnectionGuard caller = attributes.get(CALLER);
+    private static ConnectionGuard callerOf(Attributes attributes) {
+        ConnectionGuard caller = attributes.get(CALLER);
         if (caller == null) {
             throw new IllegalStateException("the listener does not know its connections");
         }
@@ -92,7 +93,7 @@ final class PeerTlsNegotiator implements InternalProtocolNegotiator.ProtocolNego
 
     @Override
     public AsciiString scheme() {
-        return InternalProtocolNegotiators.serverTls(context.get()).scheme();
+        return serverTls(context.get()).scheme();
     }
 
     @Override
@@ -107,7 +108,7 @@ final class PeerTlsNegotiator implements InternalProtocolNegotiator.ProtocolNego
     private final class PeerProtocolDetector extends TlsDetector {
 
         private final GrpcHttp2ConnectionHandler grpcHandler;
-        private final PreAuthConnectionLimiter.ConnectionGuard caller = strangers.newGuard();
+        private final ConnectionGuard caller = strangers.newGuard();
         private @Nullable Http2FrameSizeUpgrade largeFrames;
 
         PeerProtocolDetector(GrpcHttp2ConnectionHandler grpcHandler) {
@@ -122,12 +123,11 @@ final class PeerTlsNegotiator implements InternalProtocolNegotiator.ProtocolNego
 
         @Override
         protected ProtocolNegotiationEvent onNegotiation(ProtocolNegotiationEvent event) {
-            return InternalProtocolNegotiationEvent.withAttributes(
-                    event,
-                    InternalProtocolNegotiationEvent.getAttributes(event).toBuilder()
-                            .set(CALLER, caller)
-                            .set(LARGE_FRAMES, Objects.requireNonNull(largeFrames))
-                            .build());
+            Attributes attributes = InternalProtocolNegotiationEvent.getAttributes(event).toBuilder()
+                    .set(CALLER, caller)
+                    .set(LARGE_FRAMES, Objects.requireNonNull(largeFrames))
+                    .build();
+            return InternalProtocolNegotiationEvent.withAttributes(event, attributes);
         }
 
         @Override
@@ -138,10 +138,7 @@ final class PeerTlsNegotiator implements InternalProtocolNegotiator.ProtocolNego
                 reject(channel, false, now, TLS_ONLY);
                 return;
             }
-            accept(
-                    channel,
-                    InternalProtocolNegotiators.serverTls(new StreamingTlsContext(now))
-                            .newHandler(grpcHandler));
+            accept(channel, serverTls(new StreamingTlsContext(now)).newHandler(grpcHandler));
             SslHandler tls = channel.pipeline().get(SslHandler.class);
             SocketAddress address = channel.channel().remoteAddress();
             var unused = tls.handshakeFuture().addListener(handshake -> {

@@ -120,12 +120,8 @@ final class OrderedMessage extends PendingSend {
 
     void stored(ProducerCallbacks owner, SendResultEntry entry) {
         boolean waits = single.half || !entry.getRecallHandle().isEmpty();
-        stored(
-                owner,
-                single.id,
-                waits ? -1 : entry.getOffset(),
-                entry.getRecallHandle(),
-                single.half ? entry.getTransactionId() : "");
+        String transactionId = single.half ? entry.getTransactionId() : "";
+        stored(owner, single.id, waits ? -1 : entry.getOffset(), entry.getRecallHandle(), transactionId);
     }
 
     void stored(ProducerCallbacks owner, MessageId id, long queueOffset, String recallHandle, String transactionId) {

@@ -1,6 +1,7 @@
 package io.argosy.client.internal.ordered;
 
 import io.argosy.client.ArgosyException;
+import io.argosy.client.ArgosyException.Refused;
 import io.argosy.client.Message;
 import io.argosy.client.QueueRef;
 import io.argosy.client.SendListener;
@@ -436,9 +437,7 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
     }
 
     private void rerouteOrFail(Request request, OrderedMessage send, ArgosyException failure) {
-        if (failure instanceof ArgosyException.Refused
-                && failure.code() == Code.TOPIC_NOT_FOUND_VALUE
-                && !send.maybeStored) {
+        if (failure instanceof Refused && failure.code() == Code.TOPIC_NOT_FOUND_VALUE && !send.maybeStored) {
             request.misrouted.put(send, failure);
         } else {
             request.end(send, () -> send.failed(owner, failure));

@@ -1,10 +1,11 @@
 package io.argosy.client.internal.ordered;
 
+import static io.argosy.client.internal.send.GrpcMessageEncoder.BROKER_CHOOSES;
+
 import io.argosy.client.Message;
 import io.argosy.client.QueueRef;
 import io.argosy.client.internal.RouteQueue;
 import io.argosy.client.internal.TopicRoute;
-import io.argosy.client.internal.send.GrpcMessageEncoder;
 import io.argosy.client.internal.send.MissingQueueErrors;
 import io.argosy.client.internal.send.Partitioner;
 import io.argosy.wire.batch.MessageGroupPartitioner;
@@ -90,8 +91,7 @@ final class TopicLanes {
             throw MissingQueueErrors.any(name);
         }
         if (message.messageGroup().isPresent()) {
-            return new QueueRef(
-                    name, brokerGroupOf(message.messageGroup().get(), now.groups), GrpcMessageEncoder.BROKER_CHOOSES);
+            return new QueueRef(name, brokerGroupOf(message.messageGroup().get(), now.groups), BROKER_CHOOSES);
         }
         OptionalInt wanted = Partitioner.of(message, queues.size());
         if (wanted.isEmpty()) {

@@ -80,7 +80,7 @@ public final class OffsetClient {
 
     /** Looks up an offset of the queue. The time is used only with the TIMESTAMP policy. */
     public CompletableFuture<Long> query(QueueRef queue, QueryOffsetPolicy policy, Instant time) {
-        QueryOffsetRequest.Builder request =
+        var request =
                 QueryOffsetRequest.newBuilder().setMessageQueue(proto(queue)).setQueryOffsetPolicy(policy);
         if (policy == QueryOffsetPolicy.TIMESTAMP) {
             request.setTimestamp(ProtoTimes.toProto(time));

@@ -1,5 +1,7 @@
 package io.argosy.client.internal.queues;
 
+import static java.util.stream.Collectors.toCollection;
+
 import io.argosy.client.QueueRef;
 import io.argosy.client.internal.TopicRoute;
 import io.argosy.client.internal.send.Partitioner;
@@ -14,7 +16,6 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.ObjLongConsumer;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -54,8 +55,7 @@ public final class TopicQueueTracker {
      */
     void follow(TopicRoute route, Predicate<String> isDown, Consumer<QueueRef> end) {
         followed = route;
-        Set<QueueRef> queues =
-                route.queues().stream().map(Partitioner::ref).collect(Collectors.toCollection(LinkedHashSet::new));
+        Set<QueueRef> queues = route.queues().stream().map(Partitioner::ref).collect(toCollection(LinkedHashSet::new));
         beginNew(queues).thenRun(() -> {
             for (QueueRef queue : List.copyOf(known)) {
                 if (!queues.contains(queue) && isDown.test(queue.group()) && known.remove(queue)) {

@@ -1,8 +1,9 @@
 package io.argosy.client.internal.send;
 
+import static io.argosy.wire.name.ShellQuoting.quoteLast;
+
 import io.argosy.client.internal.CallFailure;
 import io.argosy.proto.v2.Code;
-import io.argosy.wire.name.ShellQuoting;
 
 /** Creates the failures for a message whose topic has no writable queue, or lacks the requested one. */
 public final class MissingQueueErrors {
@@ -12,8 +13,7 @@ public final class MissingQueueErrors {
     public static CallFailure any(String topic) {
         return refused(
                 Code.FORBIDDEN,
-                "topic " + topic + " has no writable queue; see 'argosy topic describe " + ShellQuoting.quoteLast(topic)
-                        + "'");
+                "topic " + topic + " has no writable queue; see 'argosy topic describe " + quoteLast(topic) + "'");
     }
 
     public static CallFailure at(int index, String topic, int queues) {
